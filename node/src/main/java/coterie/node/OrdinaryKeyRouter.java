@@ -11,7 +11,6 @@ import coterie.cluster.api.RangeRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.membership.ClusterView;
-import coterie.replication.quorum.Coordinator;
 import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

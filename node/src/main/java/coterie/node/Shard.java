@@ -105,7 +105,8 @@ public final class Shard {
         this.replica = new Replica(context, corruptRecords, new ShardMap(shardCount));
         this.readChecker = new ReadChecker(context, replica);
         this.coordinator = new Coordinator(context, replica, prunedEntries, readChecker);
-        this.keyRequests = new BatchingMailbox<>(dependencies.mailbox()::post, coordinator::startTogether);
+        this.keyRequests =
+                new BatchingMailbox<>(dependencies.mailbox()::post, coordinator::startTogether);
         this.strongShard = new StrongShard(context, partitions);
         this.epochFilter = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
@@ -208,6 +209,7 @@ public final class Shard {
             case PeerRequest.Read read -> replica.read(from, read);
             case WriteRequest.Replicate replicate -> replica.storeReplicatedWrite(from, replicate);
             case WriteRequest.ReplicatePatch patch -> replica.storeReplicatedWrite(from, patch);
+            case WriteRequest.ReplicateGroup group -> replica.storeReplicatedWrites(from, group);
             case WriteRequest.ReplicateDelta delta -> replica.storeReplicatedWrite(from, delta);
             case WriteRequest.DeliverHint hintRequest -> {
                 ordinaryLag.onHintReceived(from, hintRequest);
@@ -305,7 +307,9 @@ public final class Shard {
         context.onDisconnected(peer);
     }
 
-    /** Starts a request for an ordinary key together with those that arrive beside it. Thread-safe. */
+    /**
+     * Starts a request for an ordinary key together with those that arrive beside it. Thread-safe.
+     */
     void postKeyRequest(Runnable request) {
         keyRequests.post(request);
     }

@@ -65,6 +65,7 @@ final class LatencyInjector implements TransportInterceptor {
     private static boolean isPartOfReadOrWrite(Message message) {
         return switch (message) {
             case WriteRequest.Replicate _,
+                    WriteRequest.ReplicateGroup _,
                     WriteRequest.ReplicateDelta _,
                     WriteRequest.ReplicatePatch _,
                     WriteRequest.ForwardWrite _,

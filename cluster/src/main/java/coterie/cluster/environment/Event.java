@@ -74,6 +74,8 @@ public enum Event {
     /** A write was sent to a fallback after a replica failed or was slow. */
     WRITE_FELL_BACK,
     WRITE_COORDINATED_BY_FALLBACK,
+    /** Several writes shared one round. */
+    WRITES_SHARED_ROUND,
     /** A resend did not cancel its earlier attempts, because the key's context was full. */
     CANCELLATION_OMITTED,
     /**

@@ -22,6 +22,7 @@ import coterie.cluster.message.RollbackMessage.PositionReport;
 import coterie.cluster.message.RollbackMessage.WitnessReply;
 import coterie.cluster.message.RollbackMessage.WitnessRequest;
 import coterie.cluster.message.WriteRequest.ReplicateDelta;
+import coterie.cluster.message.WriteRequest.ReplicateGroup;
 import coterie.cluster.message.WriteRequest.ReplicatePatch;
 import coterie.ring.Epoch;
 import coterie.storage.binary.Input;
@@ -48,6 +49,7 @@ final class MessageTable {
                     row(0x0B, ReplicateDelta.class, ReplicateDelta::decode),
                     row(0x0C, PeerRequest.ReadRange.class, PeerRequest.ReadRange::decode),
                     row(0x0D, ListPartitions.class, ListPartitions::decode),
+                    row(0x0E, ReplicateGroup.class, ReplicateGroup::decode),
                     row(0x0F, ReplicatePatch.class, ReplicatePatch::decode),
                     row(0x10, TreeNode.class, TreeNode::decode, 0x19, TreeNode::isSplit),
                     row(

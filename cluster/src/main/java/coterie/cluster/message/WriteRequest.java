@@ -23,6 +23,7 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Value;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -96,6 +97,62 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             ReplicatedRecord record =
                     new ReplicatedRecord(VersionCodec.decodeSiblings(in), replicaCount);
             return new Replicate(id, epoch, key, record, hintFor, timeoutMillis);
+        }
+    }
+
+    /**
+     * A {@link Replicate} of several small records to a primary, which acknowledges them once all
+     * are durable. It rejects the request as unsupported unless the keys belong to one of its
+     * shards.
+     */
+    record ReplicateGroup(long id, Epoch epoch, List<KeyedRecord> records, int timeoutMillis)
+            implements WriteRequest<PeerReply.Stored> {
+
+        public static final int MAX_RECORDS = 128;
+
+        public record KeyedRecord(Key key, ReplicatedRecord record) {}
+
+        @Override
+        public Key key() {
+            return records.getFirst().key();
+        }
+
+        @Override
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
+        }
+
+        @Override
+        public Class<PeerReply.Stored> replyType() {
+            return PeerReply.Stored.class;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u32(timeoutMillis);
+            out.varint(records.size());
+            for (KeyedRecord each : records) {
+                MessageFields.putKey(out, each.key());
+                out.u8(each.record().replicaCount());
+                VersionCodec.encode(out, each.record().siblings());
+            }
+        }
+
+        static ReplicateGroup decode(long id, Epoch epoch, Input in) throws MalformedException {
+            int timeoutMillis = MessageFields.readNonNegativeInt(in);
+            int count = MessageFields.requireAtMost(MAX_RECORDS, in.count(1), "records");
+            if (count == 0) {
+                throw new MalformedException("a group must have a record");
+            }
+            List<KeyedRecord> records = new ArrayList<>(count);
+            while (records.size() < count) {
+                Key key = MessageFields.readKey(in);
+                int replicaCount = MessageFields.readReplicaCount(in);
+                ReplicatedRecord record =
+                        new ReplicatedRecord(VersionCodec.decodeSiblings(in), replicaCount);
+                records.add(new KeyedRecord(key, record));
+            }
+            return new ReplicateGroup(id, epoch, records, timeoutMillis);
         }
     }
 

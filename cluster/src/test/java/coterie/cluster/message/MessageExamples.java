@@ -429,6 +429,13 @@ final class MessageExamples {
             int replicaCount,
             int timeoutMillis,
             SplittableGenerator random) {
+        if (random.nextInt(3) == 0) {
+            WriteRequest.ReplicateGroup.KeyedRecord record =
+                    new WriteRequest.ReplicateGroup.KeyedRecord(
+                            key, new ReplicatedRecord(siblings(random), replicaCount));
+            return new WriteRequest.ReplicateGroup(
+                    id, epoch, List.of(record, record), timeoutMillis);
+        }
         return random.nextBoolean()
                 ? new WriteRequest.ReplicatePatch(
                         id, epoch, key, patch(random), replicaCount, timeoutMillis)

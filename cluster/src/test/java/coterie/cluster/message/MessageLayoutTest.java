@@ -149,6 +149,15 @@ class MessageLayoutTest {
                         2_000),
                 "0b" + HEADER + KEY_BYTES + "03" + "000007d0" + "0101" + SIBLINGS_BYTES);
         assertLayout(
+                new WriteRequest.ReplicateGroup(
+                        ID,
+                        EPOCH,
+                        List.of(
+                                new WriteRequest.ReplicateGroup.KeyedRecord(
+                                        KEY, new ReplicatedRecord(SIBLINGS, 3))),
+                        2_000),
+                "0e" + HEADER + "000007d0" + "01" + KEY_BYTES + "03" + SIBLINGS_BYTES);
+        assertLayout(
                 new WriteRequest.ReplicatePatch(
                         ID,
                         EPOCH,

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.ClusterVersion;
@@ -19,8 +21,6 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
-import coterie.cluster.api.PutRequest;
-import coterie.cluster.api.WriteOutcome;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;

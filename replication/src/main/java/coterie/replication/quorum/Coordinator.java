@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Coordinator {
 
-    /** Bounds the search for a read's group, which in a large cluster finds few. */
-    private static final int MAX_COMPARED_READS = 256;
+    /** Bounds the search for a request's group, which in a large cluster finds few. */
+    private static final int MAX_COMPARED_REQUESTS = 256;
 
     private final ShardContext shard;
     private final Replica replica;
@@ -58,7 +58,10 @@ public final class Coordinator {
     private final RequestObserver observer;
 
     /** The groups that a read may join, or null outside {@link #startTogether}. */
-    private @Nullable List<ReadGroup> openGroups;
+    private @Nullable List<ReadGroup> openReadGroups;
+
+    /** The groups that a write may join, or null outside {@link #writeTogether}. */
+    private @Nullable List<WriteGroup> openWriteGroups;
 
     /**
      * @param replica the local replica
@@ -95,8 +98,8 @@ public final class Coordinator {
     }
 
     /**
-     * Starts requests that have arrived together. Their reads share a round if they have the same
-     * replicas, and so do the reads that precede their writes.
+     * Starts requests that have arrived together. Those with the same replicas share a round: a
+     * {@link ReadGroup} or a {@link WriteGroup}.
      *
      * @param requests each calls {@link #get} or {@link #put}
      */
@@ -106,14 +109,29 @@ public final class Coordinator {
             requests.forEach(Runnable::run);
             return;
         }
-        for (int from = 0; from < requests.size(); from += MAX_COMPARED_READS) {
+        for (int from = 0; from < requests.size(); from += MAX_COMPARED_REQUESTS) {
             List<ReadGroup> groups = new ArrayList<>();
-            openGroups = groups;
-            requests.subList(from, Math.min(requests.size(), from + MAX_COMPARED_READS))
-                    .forEach(Runnable::run);
-            openGroups = null;
+            openReadGroups = groups;
+            List<Runnable> part =
+                    requests.subList(from, Math.min(requests.size(), from + MAX_COMPARED_REQUESTS));
+            writeTogether(() -> part.forEach(Runnable::run));
+            openReadGroups = null;
             groups.forEach(ReadGroup::start);
         }
+    }
+
+    /** Runs a task, whose writes may share rounds. */
+    void writeTogether(Runnable task) {
+        List<WriteGroup> outer = openWriteGroups;
+        List<WriteGroup> groups = new ArrayList<>(1);
+        openWriteGroups = groups;
+        task.run();
+        openWriteGroups = outer;
+        groups.forEach(WriteGroup::start);
+    }
+
+    @Nullable List<WriteGroup> openWriteGroups() {
+        return openWriteGroups;
     }
 
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
@@ -161,8 +179,9 @@ public final class Coordinator {
             Consumer<ReadOutcome> listener) {
         CausalContext clientContext = request.minContext();
         if (clientContext == null) {
-            if (openGroups == null
-                    || !ReadGroup.tryAdd(openGroups, this, request, quorum, purpose, listener)) {
+            if (openReadGroups == null
+                    || !ReadGroup.tryAdd(
+                            openReadGroups, this, request, quorum, purpose, listener)) {
                 new ReadOperation(shard, replica, request, quorum, purpose, listener).start();
             }
             return;

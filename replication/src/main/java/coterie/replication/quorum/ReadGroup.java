@@ -8,8 +8,6 @@ import coterie.cluster.message.PeerReply.ReadReply;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
-import coterie.storage.ShardMap;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.version.Siblings;
@@ -34,9 +32,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadGroup {
 
-    /** Reads that have waited for admission differ in their timeouts by less than this part. */
-    private static final int TIMEOUT_TOLERANCE_DIVISOR = 256;
-
     private static final class Member {
         final GetRequest request;
         final Consumer<ReadOutcome> listener;
@@ -52,9 +47,8 @@ final class ReadGroup {
     private final Coordinator coordinator;
     private final ShardContext shard;
     private final Member first;
-    private final QuorumSpec quorum;
+    private final GroupCriteria criteria;
     private final ReadPurpose purpose;
-    private final List<NodeId> primaries;
     private final List<Member> others = new ArrayList<>(0);
     private final Map<NodeId, List<Member>> askedOf = new HashMap<>();
     private final List<NodeId> repliers = new ArrayList<>(2);
@@ -62,13 +56,12 @@ final class ReadGroup {
     private long startNanos;
 
     private ReadGroup(
-            Coordinator coordinator, Member first, QuorumSpec quorum, ReadPurpose purpose, List<NodeId> primaries) {
+            Coordinator coordinator, Member first, GroupCriteria criteria, ReadPurpose purpose) {
         this.coordinator = coordinator;
         this.shard = coordinator.shard();
         this.first = first;
-        this.quorum = quorum;
+        this.criteria = criteria;
         this.purpose = purpose;
-        this.primaries = primaries;
         this.timeoutNanos = first.request.timeoutNanos();
     }
 
@@ -95,15 +88,17 @@ final class ReadGroup {
         }
         Member member = new Member(request, listener);
         List<NodeId> primaries = shard.placement().readList(request.key(), quorum).primaries();
+        GroupCriteria criteria =
+                new GroupCriteria(shard, request.key(), primaries, quorum, request.timeoutNanos());
         for (int i = groups.size() - 1; i >= 0; i--) {
             ReadGroup group = groups.get(i);
-            if (group.purpose == purpose && group.accepts(request, quorum, primaries)) {
+            if (group.purpose == purpose && group.accepts(request, criteria)) {
                 group.others.add(member);
                 group.timeoutNanos = Math.min(group.timeoutNanos, request.timeoutNanos());
                 return true;
             }
         }
-        return groups.add(new ReadGroup(coordinator, member, quorum, purpose, primaries));
+        return groups.add(new ReadGroup(coordinator, member, criteria, purpose));
     }
 
     /** The keys of a group have the same primaries, but each has them in its own order. */
@@ -116,33 +111,11 @@ final class ReadGroup {
         return false;
     }
 
-    private boolean accepts(GetRequest request, QuorumSpec ownQuorum, List<NodeId> ownPrimaries) {
-        long firstTimeoutNanos = first.request.timeoutNanos();
+    private boolean accepts(GetRequest request, GroupCriteria own) {
         return others.size() < PeerRequest.Read.MAX_OTHERS
-                && hasSameReplicas(request, ownPrimaries)
-                && ownQuorum.equals(quorum)
-                && request.key().bucket().equals(first.request.key().bucket())
+                && criteria.matches(own)
                 && Objects.equals(request.n(), first.request.n())
-                && request.kind() == first.request.kind()
-                && Math.abs(request.timeoutNanos() - firstTimeoutNanos)
-                        <= firstTimeoutNanos / TIMEOUT_TOLERANCE_DIVISOR;
-    }
-
-    /** A peer may have more shards than this node, and a message goes to only one of them. */
-    private boolean hasSameReplicas(GetRequest request, List<NodeId> ownPrimaries) {
-        PartitionId own = shard.rings().partitionOf(request.key());
-        PartitionId firsts = shard.rings().partitionOf(first.request.key());
-        for (int i = 0; i < ownPrimaries.size(); i++) {
-            NodeId node = ownPrimaries.get(i);
-            if (!primaries.contains(node)) {
-                return false;
-            }
-            ShardMap shards = shard.peers().shardsOf(node);
-            if (shards.shardOf(own) != shards.shardOf(firsts)) {
-                return false;
-            }
-        }
-        return ownPrimaries.size() == primaries.size();
+                && request.kind() == first.request.kind();
     }
 
     void start() {
@@ -155,7 +128,7 @@ final class ReadGroup {
                 shard,
                 coordinator.replica(),
                 member.request.withTimeout(remainingNanos),
-                quorum,
+                criteria.quorum(),
                 purpose,
                 member.listener);
     }
@@ -219,12 +192,15 @@ final class ReadGroup {
 
     /** Gives each remaining key the round's outcome for its siblings. */
     void respond(Function<Siblings, ReadOutcome> outcome) {
-        for (Member member : others) {
-            member.hasLeft = true;
-            member.listener.accept(
-                    outcome.apply(
-                            member.record == null ? Siblings.NONE : member.record.siblings()));
-        }
+        // The writes that have waited for these reads start now.
+        coordinator.writeTogether(() -> {
+            for (Member member : others) {
+                member.hasLeft = true;
+                member.listener.accept(
+                        outcome.apply(
+                                member.record == null ? Siblings.NONE : member.record.siblings()));
+            }
+        });
         others.clear();
     }
 

@@ -8,12 +8,15 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.environment.Environment;
 import coterie.cluster.environment.Event;
+import coterie.cluster.message.WriteRequest.ReplicateGroup;
 import coterie.cluster.shard.PeerMonitor;
 import coterie.cluster.shard.ReplicationOperation;
 import coterie.cluster.status.Health;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
+import coterie.storage.memory.Quota;
 import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.row.StoredRecord;
 import coterie.storage.update.Change;
 import coterie.storage.update.CommitStep;
 import coterie.storage.update.Observation;
@@ -44,6 +47,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With several regions, the replicas outside the request's preference list get the record too,
  * or else a hint. The client never waits for them.
+ *
+ * <p>While the write is in a {@link WriteGroup}, the group has its timers and sends its record.
  */
 final class WriteOperation extends ReplicationOperation<WriteOutcome> implements UpdateListener {
 
@@ -64,7 +69,11 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
 
     private boolean hasResponded;
     private boolean awaitsExpectedQuorums = true;
+    private long patienceNanos;
+    private Runnable onWithdrawn = () -> {};
     private Environment.@Nullable Timer patienceTimer;
+    private boolean hasTimers;
+    private @Nullable WriteGroup group;
 
     /** Set once the write is withdrawn. The storage writer's thread reads it. */
     private volatile @Nullable Runnable onDropped;
@@ -99,24 +108,37 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * Starts the timers.
+     * Starts the timers, unless the write may still join a group.
      *
      * @param patienceNanos if not 0, the write is withdrawn unless it has a dot after this time
      * @param onWithdrawn runs instead of the listener, once the storage has confirmed that it
      *     dropped the write
      */
     WriteOperation prepare(long patienceNanos, Runnable onWithdrawn) {
-        if (patienceNanos > 0) {
+        this.patienceNanos = patienceNanos;
+        this.onWithdrawn = onWithdrawn;
+        if (coordinator.openWriteGroups() == null || !self.isPrimary()) {
+            startTimers();
+        }
+        return this;
+    }
+
+    private void startTimers() {
+        if (hasTimers) {
+            return;
+        }
+        hasTimers = true;
+        if (patienceNanos > 0 && payload == null) {
+            long elapsedNanos = request.timeoutNanos() - remainingNanos();
             patienceTimer =
                     schedule(
-                            patienceNanos,
+                            Math.max(0, patienceNanos - elapsedNanos),
                             () -> {
                                 onDropped = onWithdrawn;
                                 shard().engine().dropAbandonedUpdates(key());
                             });
         }
         armDeadline();
-        return this;
     }
 
     /** The task runs instead of the listener if the local record is too old for the write. */
@@ -136,7 +158,63 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             finish(failure);
         } else if (!hasEnded()) {
             reserveMemory(readSiblings.heapBytes());
+            List<WriteGroup> groups = coordinator.openWriteGroups();
+            if (groups != null && mayJoinGroup()) {
+                GroupCriteria criteria =
+                        new GroupCriteria(
+                                shard(), key(), round.primaries(), quorum, request.timeoutNanos());
+                group = WriteGroup.add(groups, this, criteria);
+            } else {
+                startTimers();
+            }
             store(write);
+        }
+    }
+
+    /** Whether the write goes only to the primaries of one ring, and all of them are responsive. */
+    private boolean mayJoinGroup() {
+        return request.action() instanceof KeyWrite.Store
+                && request.trace() == null
+                && !quorum.isSloppy()
+                && quorum.extras().isEmpty()
+                && !round.isJointQuorum()
+                && round.recipients().size() == round.primaries().size()
+                && round.primaries().stream().allMatch(plan::isResponsive);
+    }
+
+    Round newRound() {
+        return plan.newRound(true);
+    }
+
+    long patienceNanos() {
+        return patienceNanos;
+    }
+
+    ReplicateGroup.KeyedRecord appliedRecord() {
+        return new ReplicateGroup.KeyedRecord(
+                key(), Objects.requireNonNull(payload).record().toReplicated());
+    }
+
+    /** Takes over the group's acknowledgements, each of which covers all its members. */
+    void leaveGroup(Round groupRound) {
+        group = null;
+        for (NodeId node : round.primaries()) {
+            if (groupRound.stateOf(node) == ReplicaState.OK) {
+                round.setState(node, ReplicaState.OK);
+            }
+        }
+        startTimers();
+    }
+
+    /** Continues after {@link #leaveGroup}. */
+    void resume() {
+        if (payload != null) {
+            replicate();
+        }
+        if (hasResponded) {
+            awaitLateRepliesOrEnd();
+        } else {
+            checkQuorum();
         }
     }
 
@@ -192,9 +270,22 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
 
     @Override
     public void onApplied(Change change) {
-        if (!(change instanceof Change.Store store)) {
-            return;
+        if (change instanceof Change.Store store) {
+            recordApplied(store);
         }
+        if (group == null) {
+            if (payload != null) {
+                replicate();
+            }
+        } else if (payload instanceof WritePayload.Whole(StoredRecord record)
+                && record.siblings().heapBytes() < Quota.MIN_POOLED_BYTES) {
+            group.onMemberApplied();
+        } else {
+            group.remove(this, false);
+        }
+    }
+
+    private void recordApplied(Change.Store store) {
         Attempt attempt = request.options().attempt();
         CausalContext context = store.record().siblings().context();
         if (attempt != null
@@ -213,7 +304,6 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         if (patienceTimer != null) {
             patienceTimer.cancel();
         }
-        sentNanos = shard().environment().nanos();
         responseContext =
                 request.action() instanceof KeyWrite.UpdateMap
                         ? CausalContext.EMPTY
@@ -227,6 +317,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         if (payload instanceof WritePayload.Patch) {
             reserveSharedMemory(key(), store.record().siblings().heapBytes());
         }
+    }
+
+    private void replicate() {
+        sentNanos = shard().environment().nanos();
         if (sparesFallbacks()) {
             round = plan.newRound(false);
         }
@@ -326,6 +420,14 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     public void onCompleted(UpdateOutcome outcome) {
         if (self.isPrimary()) {
             coordinator.replica().onWritten(request.key(), outcome);
+        }
+        if (group != null && outcome instanceof UpdateOutcome.Durable) {
+            round.setState(self, ReplicaState.OK);
+            group.onMemberDurable();
+            return;
+        }
+        if (group != null) {
+            group.remove(this, payload != null);
         }
         if (hasEnded()) {
             return;
@@ -433,22 +535,28 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             }
         }
         if (!isWaiting && !hasResponded) {
-            respond(outcomeAfterQuorum());
+            respond(outcomeAfterQuorum(round));
         }
+    }
+
+    /** Responds with the quorum of the group, which also waits for the late replies. */
+    void respondAfterQuorum(Round groupRound) {
+        hasResponded = true;
+        listener().accept(outcomeAfterQuorum(groupRound));
     }
 
     /**
      * A strict write succeeds only under a ring lease. Without one, the ring may be two steps
      * ahead, and reads may no longer use the replicas that acknowledged.
      */
-    private WriteOutcome outcomeAfterQuorum() {
+    private WriteOutcome outcomeAfterQuorum(Round met) {
         if (!shard().mayServe(quorum.kind())) {
             shard().recordEvent(Event.LEASE_MISSING);
-            return round.quorumNotMet(Failure.Outcome.UNKNOWN).withExpiredLease(shard().self());
+            return met.quorumNotMet(Failure.Outcome.UNKNOWN).withExpiredLease(shard().self());
         }
         return new WriteOutcome.Written(
                 responseContext,
-                round.receipt(shard().self(), shard().epoch()),
+                met.receipt(shard().self(), shard().epoch()),
                 latestMillis,
                 siblingCount(),
                 null,
@@ -491,6 +599,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private void respond(WriteOutcome outcome) {
         hasResponded = true;
         listener().accept(outcome);
+        awaitLateRepliesOrEnd();
+    }
+
+    private void awaitLateRepliesOrEnd() {
         if (!hasEnded()
                 && (round.isComplete() || !shard().activeOperations().tryAwaitLateReplies(this))) {
             storeHintsAndEnd();

@@ -204,6 +204,43 @@ public final class Replica {
         }
     }
 
+    /** Each record has its own commit, because merging one may take much memory. */
+    public void storeReplicatedWrites(NodeId from, WriteRequest.ReplicateGroup request) {
+        int ownShard = shards.shardOf(shard.rings().partitionOf(request.key()));
+        for (WriteRequest.ReplicateGroup.KeyedRecord each : request.records()) {
+            Reason rejection =
+                    shards.shardOf(shard.rings().partitionOf(each.key())) == ownShard
+                            ? rejectionReason(request.epoch(), each.key(), shard.self())
+                            : Reason.UNSUPPORTED;
+            if (rejection != null) {
+                reject(from, request, rejection);
+                return;
+            }
+        }
+        Consumer<UpdateOutcome> onOutcome =
+                new Consumer<>() {
+                    private int remaining = request.records().size();
+
+                    @Override
+                    public void accept(UpdateOutcome outcome) {
+                        boolean isDurable = outcome instanceof UpdateOutcome.Durable;
+                        // The reply follows the last record, or the first that has failed.
+                        if (remaining > 0 && (!isDurable || --remaining == 0)) {
+                            remaining = 0;
+                            shard.reply(from, replicationReply(request, outcome));
+                        }
+                    }
+                };
+        for (WriteRequest.ReplicateGroup.KeyedRecord each : request.records()) {
+            shard.budget().recordClientWrite(each.record().siblings().sizeBytes());
+            store(
+                    new Slot.LocalReplica(each.key()),
+                    new Merge(each.record(), false),
+                    request.timeoutMillis(),
+                    onOutcome);
+        }
+    }
+
     public void storeReplicatedWrite(NodeId from, WriteRequest.ReplicateDelta request) {
         Reason rejection = rejectionReason(request.epoch(), request.key(), shard.self());
         if (rejection != null) {
@@ -286,6 +323,11 @@ public final class Replica {
             Update update,
             int timeoutMillis,
             Function<UpdateOutcome, PeerReply> toReply) {
+        store(slot, update, timeoutMillis, outcome -> shard.reply(from, toReply.apply(outcome)));
+    }
+
+    private void store(
+            Slot slot, Update update, int timeoutMillis, Consumer<UpdateOutcome> onOutcome) {
         long deadline = shard.environment().nanos() + timeoutMillis * 1_000_000L;
         shard.engine()
                 .update(
@@ -304,7 +346,7 @@ public final class Replica {
 
                             @Override
                             public void onCompleted(UpdateOutcome outcome) {
-                                shard.reply(from, toReply.apply(outcome));
+                                onOutcome.accept(outcome);
                                 patches.onUpdated(slot.key(), outcome);
                                 if (slot instanceof Slot.LocalReplica) {
                                     onWritten(slot.key(), outcome);

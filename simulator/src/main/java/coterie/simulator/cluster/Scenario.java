@@ -493,8 +493,8 @@ public record Scenario(
     }
 
     /**
-     * Whether clients send several requests at once, which then share their messages. A low limit on
-     * requests would only shed them.
+     * Whether clients send several requests at once, which then share their messages. A low limit
+     * on requests would only shed them.
      */
     public boolean sendsInGroups() {
         return Math.floorMod(seed, 8) == 7 && maxRequestsInFlight > MAX_GROUP_SIZE;

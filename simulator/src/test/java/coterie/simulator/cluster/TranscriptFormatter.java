@@ -104,7 +104,8 @@ final class TranscriptFormatter {
                     "HintDelivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
             case PeerReply.ForwardReply forwarded -> "ForwardReply " + of(forwarded.outcome());
             case ListPartitions.Pages reply -> "Pages, " + reply.pages().size();
-            case WriteRequest.ReplicateDelta _,
+            case WriteRequest.ReplicateGroup _,
+                    WriteRequest.ReplicateDelta _,
                     WriteRequest.ReplicatePatch _,
                     FeedPeerRequest<?> _,
                     PeerReply.ChangePage _,
