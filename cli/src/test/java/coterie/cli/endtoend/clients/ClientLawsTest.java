@@ -4,6 +4,8 @@ import static coterie.cli.endtoend.clients.LawCluster.assertNoViolations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.endtoend.clients.LawCluster.Call;
+import coterie.cli.endtoend.clients.LawCluster.Trial;
+import coterie.cli.endtoend.clients.LawDriver.Result;
 import coterie.cli.endtoend.clients.OptionLaw.StaleFence;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
@@ -15,6 +17,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
@@ -24,9 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks two laws for every call of the three clients, on real nodes. The long part {@code
- * properties} runs all cases. {@code -Dcalls=REGEX} selects calls such as {@code python:
- * bucket.add}.
+ * Checks two laws for every call of the three clients, on real nodes. A call that can share its
+ * requests also runs with multiplexed ones. The long part {@code properties} runs all cases. {@code
+ * -Dcalls=REGEX} selects calls such as {@code python: bucket.add, shared}.
  */
 @Tag("ci")
 @Tag("properties")
@@ -60,6 +63,7 @@ class ClientLawsTest {
         drivers.add(new LawDriver.External("typescript", shell.command("exec node laws.js")));
         drivers.forEach(resources::push);
         drivers.forEach(driver -> calls.addAll(cluster.profile(driver)));
+        calls.addAll(calls.stream().filter(Call::canShare).map(Call::sharing).toList());
         calls.removeIf(call -> !call.toString().matches(SELECTED));
     }
 
@@ -75,6 +79,24 @@ class ClientLawsTest {
         assertThat(drivers)
                 .allSatisfy(driver ->
                         assertThat(driver.unusedMethods()).as(driver.language()).isEmpty());
+    }
+
+    @Test
+    void exactlyTheSharingCallsMultiplexTheirRequests() {
+        assertNoViolations(
+                LawCluster.concurrently(
+                        calls.stream().filter(Call::canShare).toList(),
+                        ClientLawsTest::checkSharing));
+    }
+
+    private static Optional<String> checkSharing(Call call) {
+        Trial trial = cluster.new Trial(call);
+        Result result = trial.run(trial.key.create(Map.of()), trial::forward);
+        List<Boolean> areMultiplexed =
+                trial.exchanges().stream().map(each -> each.reply().envelope() != null).toList();
+        return result.error() == null && !areMultiplexed.contains(!call.shares())
+                ? Optional.empty()
+                : Optional.of(call + " | " + result + " | multiplexed: " + areMultiplexed);
     }
 
     @Test

@@ -9,6 +9,7 @@ import coterie.cli.endtoend.clients.PlainHttp.Message;
 import coterie.cli.endtoend.clients.PlainHttp.Reply;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -46,8 +47,23 @@ final class LawCluster implements AutoCloseable {
     private final Relay relay = new Relay(http);
     private final AtomicInteger buckets = new AtomicInteger();
 
-    /** A call of one client, and what it does without a fault or an option. */
-    record Call(LawDriver driver, String name, boolean writes, boolean storesValue) {
+    /**
+     * A call of one client, and what it does without a fault or an option.
+     *
+     * @param shares see {@link Order}
+     */
+    record Call(
+            LawDriver driver, String name, boolean shares, boolean writes, boolean storesValue) {
+
+        /** Whether it sends only gets, puts and deletes of an ordinary key. */
+        boolean canShare() {
+            return matches(
+                    "(bucket.(get|add|put|overwrite|update|delete|tracked)|maps.(get|delete))( .*)?");
+        }
+
+        Call sharing() {
+            return new Call(driver, name, true, writes, storesValue);
+        }
 
         boolean has(String word) {
             return List.of(name.split("[. ]", -1)).contains(word);
@@ -68,7 +84,7 @@ final class LawCluster implements AutoCloseable {
 
         @Override
         public String toString() {
-            return driver.language() + ": " + name;
+            return driver.language() + ": " + name + (shares ? ", shared" : "");
         }
     }
 
@@ -105,7 +121,7 @@ final class LawCluster implements AutoCloseable {
         return concurrently(
                 driver.calls(),
                 name -> {
-                    Trial trial = new Trial(new Call(driver, name, false, false));
+                    Trial trial = new Trial(new Call(driver, name, false, false, false));
                     String version = trial.key.create(Map.of());
                     Result result = trial.run(version, trial::forward);
                     if (result.error() != null || trial.exchanges().isEmpty()) {
@@ -116,12 +132,13 @@ final class LawCluster implements AutoCloseable {
                             writes
                                     && trial.call.matches(
                                             "(?i)(?!.*(delete|read|check|lock|properties)).*");
-                    return new Call(driver, name, writes, stores);
+                    return new Call(driver, name, false, writes, stores);
                 });
     }
 
     Reply send(int node, Message request) {
-        return http.send(urls.get(node % urls.size()), request);
+        Message sent = Objects.requireNonNullElse(request.envelope(), request);
+        return Multiplexed.unwrap(http.send(urls.get(node % urls.size()), sent));
     }
 
     /** One run of a call. Its consecutive requests go to different nodes. */
@@ -185,7 +202,8 @@ final class LawCluster implements AutoCloseable {
                                     version,
                                     place,
                                     option,
-                                    headers));
+                                    headers,
+                                    call.shares()));
         }
     }
 

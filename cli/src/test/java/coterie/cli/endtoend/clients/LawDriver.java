@@ -27,6 +27,8 @@ interface LawDriver extends AutoCloseable {
      * @param place where the option goes: {@code headers} on the view that makes the {@code
      *     bucket}, on the {@code client} that gets the bucket, or on the {@code call}; or the
      *     {@code option} by name, as the client's own {@code argument}
+     * @param shares whether the client must multiplex each request that it could share with other
+     *     calls, although this call is its only one
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record Order(
@@ -36,7 +38,8 @@ interface LawDriver extends AutoCloseable {
             @Nullable String version,
             String place,
             String option,
-            Map<String, String> headers) {}
+            Map<String, String> headers,
+            boolean shares) {}
 
     /**
      * How a call has ended.

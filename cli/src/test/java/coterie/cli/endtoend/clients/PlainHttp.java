@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Sends each request exactly once, with none of the clients' rules. */
 final class PlainHttp implements AutoCloseable {
@@ -32,7 +33,19 @@ final class PlainHttp implements AutoCloseable {
     private final HttpClient client =
             vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
 
-    record Message(String method, String target, MultiMap headers, Buffer body) {
+    /**
+     * @param envelope the {@link Multiplexed} request of which this is the entry, or null
+     */
+    record Message(
+            String method,
+            String target,
+            MultiMap headers,
+            Buffer body,
+            @Nullable Message envelope) {
+
+        Message(String method, String target, MultiMap headers, Buffer body) {
+            this(method, target, headers, body, null);
+        }
 
         static Message of(String method, String target) {
             return of(method, target, "");
@@ -70,7 +83,14 @@ final class PlainHttp implements AutoCloseable {
         }
     }
 
-    record Reply(int status, MultiMap headers, Buffer body) {
+    /**
+     * @param envelope the {@link Multiplexed} response of which this is the entry, or null
+     */
+    record Reply(int status, MultiMap headers, Buffer body, @Nullable Reply envelope) {
+
+        Reply(int status, MultiMap headers, Buffer body) {
+            this(status, headers, body, null);
+        }
 
         /** Siblings count as a success, and a batch's failed entry as a failure. */
         boolean isSuccess() {

@@ -8,6 +8,7 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -53,10 +54,12 @@ final class Relay {
         Message message = new Message(request.method().name(), "/" + parts[2], headers, body);
         Optional<Reply> reply = Optional.empty();
         try {
-            reply = rules.get(parts[1]).apply(message);
+            reply = rules.get(parts[1]).apply(Multiplexed.unwrap(message));
         } finally {
-            reply.ifPresentOrElse(
-                    response -> respond(request, response), () -> request.connection().close());
+            reply.map(response -> Objects.requireNonNullElse(response.envelope(), response))
+                    .ifPresentOrElse(
+                            response -> respond(request, response),
+                            () -> request.connection().close());
         }
     }
 
