@@ -31,6 +31,7 @@ export function segment(what: string, name: string): string {
 
 /** Returns one character for each byte of an escaped text. */
 export function octets(escaped: string): string {
+  if (!escaped.includes("%")) return escaped;
   return escaped.replace(/%(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
 }
 

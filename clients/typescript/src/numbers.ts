@@ -24,9 +24,12 @@ function isRendering(token: string): boolean {
   );
 }
 
+/** V8 skips through a text several times faster if the 16 digits are spelled out instead of counted. */
+const MAY_BE_INEXACT = new RegExp(`${"[\\d.]".repeat(16)}|\\d[eE][+-]?\\d{3}`);
+
 /** The numbers of a JSON text whose value changes if JavaScript parses and writes them. */
 export function inexactNumbers(source: string): string[] {
-  if (!/[\d.]{16}|\d[eE][+-]?\d{3}/.test(source)) return [];
+  if (!MAY_BE_INEXACT.test(source)) return [];
   return (source.match(JSON_TOKEN) ?? []).filter((token) => /^[-\d]/.test(token) && !isRendering(token));
 }
 
