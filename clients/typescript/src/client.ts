@@ -18,6 +18,7 @@ import { Node, NodeSelector } from "./nodes.js";
 import { Router } from "./routing.js";
 import { type CallOptions, defaultHeaders, jsonRequest, Scope } from "./scope.js";
 import { type SendOptions, send } from "./send.js";
+import { Sharing } from "./sharing.js";
 import type { TlsOptions } from "./tls.js";
 import {
   type AnyKey,
@@ -46,6 +47,8 @@ export interface ClientOptions {
    * is an address that a member announces, and never with `fetch`.
    */
   directRouting?: boolean;
+  /** Lets concurrent calls for ordinary keys share HTTP requests. It is on by default, but has no effect with `fetch`. */
+  shareRequests?: boolean;
   /** Further headers for every request. */
   headers?: Record<string, string>;
   tls?: TlsOptions;
@@ -128,6 +131,7 @@ export class Coterie {
       tls,
       fetch = tls || globalThis.fetch === originalFetch ? undefined : globalThis.fetch,
       directRouting = fetch ? false : undefined,
+      shareRequests = true,
       ...unknown
     } = record(options, "the argument after the URL or the array of URLs");
     const { ca, cert, key, ...unknownTls } = record(tls ?? {}, "tls");
@@ -136,13 +140,18 @@ export class Coterie {
     if (typeof (region ?? "") !== "string") throw invalid("region", region, "a string");
     if (directRouting !== undefined && typeof directRouting !== "boolean")
       throw invalid("directRouting", directRouting, "true or false");
+    if (typeof shareRequests !== "boolean") throw invalid("shareRequests", shareRequests, "true or false");
     if (fetch) requireFunction("fetch", fetch);
     if (fetch && tls) throw new TypeError("the options fetch and tls cannot be combined");
     if (token && (typeof token !== "string" || !/^[!-~]+$/.test(token.trim()))) {
       throw new TypeError("the access token must consist of visible ASCII characters");
     }
-    const connector = (url: string, cluster?: string) =>
-      fetch ? fetchConnector(url, fetch, cluster) : httpConnector(url, tls ?? {}, cluster);
+    // The application's `fetch` may mock each request, or add credentials from the caller's context.
+    const sharing = shareRequests && !fetch ? new Sharing() : undefined;
+    const connector = (url: string, cluster?: string) => {
+      const connect = fetch ? fetchConnector(url, fetch, cluster) : httpConnector(url, tls ?? {}, cluster);
+      return sharing?.connector(url, connect) ?? connect;
+    };
     const nodes = [urls].flat().map((url) => {
       if (typeof url !== "string" || !/^https?:\/\/[^\s,?#@]+$/.test(url) || !URL.canParse(url)) {
         throw invalid("the URL", url, "a string like http://HOST:PORT or https://HOST:PORT, or an array of them");
@@ -156,7 +165,7 @@ export class Coterie {
     const routes = directRouting !== false && nodes.every(({ url }) => new URL(url).pathname === "/");
     const router = routes ? new Router(selector, connector, maxConnections, directRouting === true) : undefined;
     const shared = { ...defaultHeaders(headers), ...(token && { authorization: `Bearer ${token.trim()}` }) };
-    this.scope = new Scope(new Transport(selector, router, shared, timeoutMs, attempts, maxConnections));
+    this.scope = new Scope(new Transport(selector, router, sharing, shared, timeoutMs, attempts, maxConnections));
   }
 
   /** A view with further headers, which shares this client's connections. */

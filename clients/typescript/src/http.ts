@@ -1,4 +1,4 @@
-import { Agent, type ClientRequest, request } from "node:http";
+import { Agent, type ClientRequest, type IncomingMessage, request } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import type { Socket } from "node:net";
 import { urlToHttpOptions } from "node:url";
@@ -23,7 +23,14 @@ export interface Message {
   body?: Uint8Array;
   /** No call waits for it, so it must not keep the process running. */
   isBackground?: boolean;
+  /** It may travel with others, because it is for an ordinary key, and its sender needs only an entry's headers. */
+  mayShare?: boolean;
+  /** May take over the body of the response. `done` then gets only a failure, or an early end. Not with `fetch`. */
+  stream?: (status: number, headers: HeaderFields) => BodyReader | undefined;
 }
+
+/** Returns whether the body is complete. */
+export type BodyReader = (chunk: Buffer) => boolean;
 
 /** A request in flight. */
 export interface Exchange {
@@ -81,11 +88,12 @@ export function httpConnector(url: string, tls: TlsOptions, cluster?: string): C
     const outgoing = open(message);
     let isConnected = outgoing.reusedSocket;
     outgoing.on("error", done).on("response", (response) => {
+      const status = response.on("error", done).statusCode ?? 0;
+      const headers = response.headers as HeaderFields;
+      const reader = message.stream?.(status, headers);
+      if (reader) return stream(response, reader, done);
       const chunks: Uint8Array[] = [];
-      response.on("error", done).on("data", (chunk) => chunks.push(chunk));
-      response.on("end", () => {
-        done({ status: response.statusCode ?? 0, headers: response.headers as HeaderFields, body: join(chunks) });
-      });
+      response.on("data", (chunk) => chunks.push(chunk)).on("end", () => done({ status, headers, body: join(chunks) }));
     });
     const exchange = { wasSent: () => isConnected, abort: () => outgoing.destroy() };
     if (!isConnected && cluster) {
@@ -116,6 +124,18 @@ export function httpConnector(url: string, tls: TlsOptions, cluster?: string): C
     return afterConfirming(check, cluster, () => confirming(message, done), done);
   };
   return confirming;
+}
+
+function stream(response: IncomingMessage, read: BodyReader, fail: (error: Error) => void): void {
+  let isComplete = false;
+  response.on("end", () => isComplete || fail(new Error("the response has ended early")));
+  response.on("data", (chunk) => {
+    isComplete = read(chunk);
+    if (!isComplete || response.complete) return;
+    // The end of the response frees the connection for reuse, but no call waits for it any longer.
+    response.socket.unref();
+    response.setTimeout(IDLE_TIMEOUT_MS, () => response.destroy());
+  });
 }
 
 const confirmedSockets = new WeakSet<object>();

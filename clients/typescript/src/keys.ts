@@ -291,7 +291,7 @@ export abstract class Keys<T> {
   }
 
   protected read(scope: Scope, key: string): Promise<Reply> {
-    return scope.send({ method: "GET", target: this.target(key), mayBeMissing: true });
+    return scope.send({ method: "GET", target: this.target(key), mayBeMissing: true, mayShare: !this.isStrong });
   }
 
   protected send(scope: Scope, write: Request, headers: HeaderFields, resend = true): Promise<Reply> {
@@ -305,6 +305,7 @@ export abstract class Keys<T> {
       headers: Object.assign({}, write.headers, headers),
       body,
       mayBeMissing,
+      mayShare: !this.isStrong,
       resend: this.policy.resend && resend,
       tag: takesTag && this.policy.resend && resend ? new AttemptTag() : undefined,
       onResend: this.onResend,

@@ -36,9 +36,9 @@ export class Member extends Node {
     readonly cluster: string,
   ) {
     super(url, (message, done) => {
-      const { method, target, body, isBackground } = message;
+      const { method, target, body, isBackground, mayShare } = message;
       const headers = { [CLUSTER]: cluster, ...message.headers };
-      return connect({ method, target, headers, body, isBackground }, done);
+      return connect({ method, target, headers, body, isBackground, mayShare }, done);
     });
   }
 
@@ -89,21 +89,28 @@ export class Router {
     private mayLeaveUrls: boolean,
   ) {}
 
-  /** The first healthy replica, which is a primary for every N, and the proposer of a strong key. */
-  replicaFor(target: string, isRepeatable: boolean): Node | undefined {
+  /** A healthy replica. Unless one is preferred, it is the first: a primary for every N, and a strong key's proposer. */
+  replicaFor(target: string, isRepeatable: boolean, preferredUrls?: ReadonlySet<string>): Node | undefined {
     const now = performance.now();
     if (now - this.fetchedAt > MAX_RING_AGE_MS) return undefined;
     const partition = partitionOf(target, this.replicasByPartition.length);
     if (partition === undefined) return undefined;
-    for (const node of this.replicasByPartition[partition] ?? []) {
-      if (node instanceof Member && !node.isConfirmed) continue;
-      // A member that has frozen unnoticed would fail the write, whereas a node probes a replica before it forwards.
-      const isRisky = !isRepeatable && node instanceof Member && now - node.respondedAt >= PROBE_INTERVAL_MS;
-      if (node.hasFailed || node.isSuspect || isRisky) node.probeAtMostEvery(PROBE_INTERVAL_MS);
-      // An unresponsive node must not occupy all connections, but a popular key needs more than an equal share.
-      else if (node.region === this.nodes.ownRegion && node.inFlight < this.maxConnections / 2) return node;
+    const replicas = this.replicasByPartition[partition] ?? [];
+    const isUsable = (node: Node) => this.isUsable(node, isRepeatable, now);
+    return replicas.find((node) => preferredUrls?.has(node.url) && isUsable(node)) ?? replicas.find(isUsable);
+  }
+
+  /** Also probes a node that is in doubt. */
+  private isUsable(node: Node, isRepeatable: boolean, now: number): boolean {
+    if (node instanceof Member && !node.isConfirmed) return false;
+    // A member that has frozen unnoticed would fail the write, whereas a node probes a replica before it forwards.
+    const isRisky = !isRepeatable && node instanceof Member && now - node.respondedAt >= PROBE_INTERVAL_MS;
+    if (node.hasFailed || node.isSuspect || isRisky) {
+      node.probeAtMostEvery(PROBE_INTERVAL_MS);
+      return false;
     }
-    return undefined;
+    // An unresponsive node must not occupy all connections, but a popular key needs more than an equal share.
+    return node.region === this.nodes.ownRegion && node.inFlight < this.maxConnections / 2;
   }
 
   /** `headers` returns those of the request that the cluster may require for access. */

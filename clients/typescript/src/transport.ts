@@ -14,6 +14,7 @@ import {
 import { type Exchange, type HeaderFields, isFromNode, isReply, type Message, type Reply } from "./http.js";
 import { HedgeBudget, type Node, type NodeSelector, PROBE_INTERVAL_MS } from "./nodes.js";
 import { Member, type Router } from "./routing.js";
+import type { Sharing } from "./sharing.js";
 import { isCertificateError } from "./tls.js";
 
 /** Half of the time for which the cluster deduplicates request ids. */
@@ -64,16 +65,22 @@ export class Transport {
   /** A new iterator would have to skip the deleted entries each time. */
   private head = this.queue.values();
   private turns = 0;
+  private inFlight = 0;
 
   constructor(
     readonly nodes: NodeSelector,
     readonly router: Router | undefined,
+    readonly sharing: Sharing | undefined,
     headers: HeaderFields,
     readonly timeoutMs: number,
     readonly attempts: number,
-    private freeConnections: number,
+    private readonly maxConnections: number,
   ) {
     this.#headers = headers;
+  }
+
+  get isSharing(): boolean {
+    return this.sharing !== undefined && this.inFlight > this.sharing.maxUnsharedCalls;
   }
 
   header(name: string): string | undefined {
@@ -91,7 +98,7 @@ export class Transport {
     const headers = { ...this.#headers, ...defaults, ...request.headers };
     const call = new Call(this, request, headers, deadline, this.turns++);
     if (request.waitMs !== undefined) return call.run();
-    if (this.freeConnections > 0) this.freeConnections--;
+    if (this.inFlight < this.maxConnections) this.inFlight++;
     else if (this.queue.size < MAX_QUEUED) this.queue.add(call);
     else throw new UnavailableError("overloaded", `${MAX_QUEUED} requests already wait for a connection`);
     try {
@@ -109,7 +116,7 @@ export class Transport {
     if (next) {
       this.queue.delete(next);
       next.wake();
-    } else this.freeConnections++;
+    } else this.inFlight--;
   }
 }
 
@@ -225,7 +232,11 @@ class Call {
     // A node may reject the resend of a value or a delete, as with last-write-wins.
     const mayBeRejected = this.request.tag && ["PUT", "DELETE"].includes(this.request.method);
     const isRepeatable = this.isRead || (this.mayResend && this.transport.attempts > 1 && !mayBeRejected);
-    const replica = this.router?.replicaFor(this.request.target, isRepeatable);
+    // With its own N or R, a read may depend on the first replica, which also coordinates the writes.
+    const mayJoin =
+      this.isRead && this.request.mayShare && !("coterie-n" in this.headers || "coterie-r" in this.headers);
+    const preferred = mayJoin ? this.transport.sharing?.collecting : undefined;
+    const replica = this.router?.replicaFor(this.request.target, isRepeatable, preferred);
     if (replica instanceof Member) this.endsAt += this.timeoutMs;
     return replica;
   }
@@ -236,7 +247,8 @@ class Call {
     const { headers } = this;
     if (tag) headers[ATTEMPT] = tag.header();
     if (this.hasUnknownOutcome || this.running.length > 0) this.request.onResend?.(this.describeFailures());
-    const exchange = node.connect({ method, target, headers, body }, (result) => {
+    const mayShare = this.request.mayShare && this.transport.isSharing;
+    const exchange = node.connect({ method, target, headers, body, mayShare }, (result) => {
       this.settle(attempt, result);
     });
     const attempt: Attempt = { node, startedAt: performance.now(), endsAt, exchange, result: undefined };

@@ -6,7 +6,7 @@ import { type ClientOptions, Coterie } from "coterie-client";
 
 /** A mock node that ends with its test. Without `respond`, it is frozen. */
 export async function mock(context: TestContext, respond?: RequestListener) {
-  const server = createServer(respond).listen(0, "127.0.0.1");
+  const server = createServer({ maxHeaderSize: 65_536 }, respond).listen(0, "127.0.0.1");
   server.prependListener("request", (_, response) => response.setHeader("coterie-cluster", "first"));
   context.after(() => server.close().closeAllConnections());
   await once(server, "listening");

@@ -9,8 +9,9 @@ import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
-import { type ClientOptions, Coterie } from "coterie-client";
+import { type ClientOptions, Coterie, text } from "coterie-client";
 import { FakeNodes, type FakeRequest, foreign, mock, problem, VISIT } from "./mock.js";
+import { receive } from "./sharing-node.js";
 
 const NODE = process.env.NODE1 ?? "";
 const GIVEN = "1";
@@ -146,6 +147,60 @@ test("each of a burst's connections to a member is confirmed once", async (conte
   while (connections < 10) await Promise.all(Array.from({ length: 20 }, () => bucket.overwrite("k", 1)));
   assert.equal(received.filter((line) => line === "/health/live -").length, connections);
   assert.ok(received.includes(WRITE));
+});
+
+/** Two members, each of which is the first replica of half of the keys. It records their shared requests. */
+async function sharingMembers(context: TestContext) {
+  const cluster = new Cluster();
+  const shared: string[] = [];
+  const coordinators = new Set<unknown>();
+  const serve: RequestListener = async (request, response) => {
+    if (!/^\/v1\/(batch|kv)/.test(request.url ?? "")) return listener(cluster)(request, response);
+    const received = await receive(request, response.setHeader("coterie-epoch", 1));
+    coordinators.add(request.headers.host);
+    if (received.isShared) shared.push(`${request.headers.host} ${request.headers["coterie-cluster"]}`);
+    received.succeed();
+  };
+  const [given, member] = [await mock(context, serve), await mock(context, serve)];
+  const ports = [given, member].map(({ url }) => new URL(url).port);
+  cluster.self = ports[0];
+  cluster.ring = [ports, [ports[1], ports[0]]];
+  const client = new Coterie(given.url, { token: "secret", timeoutMs: 60_000 });
+  const bucket = client.bucket("b", { codec: text });
+  for (let key = 0; coordinators.size < 2; key++) await bucket.get(`${key}`);
+  const burst = async (call: (key: string) => Promise<unknown>) => {
+    shared.length = 0;
+    await Promise.all(Array.from({ length: 20 }, (_, key) => call(`${key}`)));
+    return shared;
+  };
+  return { client, bucket, member, burst };
+}
+
+test("a get joins another replica's gets, unless it has its own N or R", { timeout: 60_000 }, async (context) => {
+  const { client, bucket, burst } = await sharingMembers(context);
+  // On a busy machine, a hedge or a slow probe can change the nodes of one burst.
+  const reach = async (nodes: number, call: (key: string) => Promise<unknown>) => {
+    while (new Set(await burst(call)).size !== nodes) context.signal.throwIfAborted();
+  };
+  await reach(1, (key) => bucket.get(key));
+  await reach(2, (key) => bucket.add(key, "x"));
+  for (const options of [{ n: 1 }, { r: 1 }]) {
+    await reach(2, (key) => client.bucket("b", { codec: text, ...options }).get(key));
+  }
+});
+
+test("a shared request names the cluster to a member, and never reaches a program at its address", async (context) => {
+  const { bucket, member, burst } = await sharingMembers(context);
+  const write = (key: string) => bucket.add(key, "x");
+  while (!(await burst(write)).includes(`${new URL(member.url).host} first`));
+  const atStranger = new Set<string>();
+  member.server.removeAllListeners("request").on("request", ({ url, headers }, response) => {
+    atStranger.add(`${url} ${headers.authorization ?? "-"}`);
+    response.end("<html>");
+  });
+  member.server.closeAllConnections();
+  while (atStranger.size === 0) await burst(write);
+  assert.deepEqual(atStranger, new Set(["/health/live -"]));
 });
 
 test("a client leaves a tunnel only if it is told to, and a member's other name is no tunnel", async (context) => {

@@ -281,6 +281,7 @@ class ClientScenariosTest {
                 "names.js",
                 "resends.js",
                 "routing.js",
+                "sharing.js",
                 "waiting.js"
             })
     void aClientsOwnTestsPass(String program) {
