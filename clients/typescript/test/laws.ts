@@ -11,6 +11,7 @@ interface Order {
   place: string;
   option: string;
   headers: Record<string, string>;
+  shares: boolean;
 }
 
 const KEY = "k";
@@ -101,12 +102,13 @@ class Call {
   readonly once: object;
   flushes = 0;
 
-  constructor({ url, bucket, call, version, place, option, headers }: Order) {
+  constructor({ url, bucket, call, version, place, option, headers, shares }: Order) {
     this.name = bucket;
     [this.receiver = "", this.method = "", ...this.words] = call.split(/[. ]/);
     const argument = place === "argument" ? option : "";
     // Only a timeout that the order sets may end a request.
     const plain = new Coterie(url, { timeoutMs: 3_600_000 });
+    if (shares) Object.assign(Reflect.get(plain, "scope").transport.sharing, { maxUnsharedCalls: 0, minEntries: 1 });
     this.client = place === "client" ? plain.withHeaders(headers) : plain;
     const source = place === "bucket" ? plain.withHeaders(headers) : plain;
     const options: Options = argument === "quorum" ? { r: "all", w: "all" } : { session: argument === "session" };
