@@ -2,6 +2,7 @@
 
 import asyncio
 import ssl
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
@@ -11,7 +12,7 @@ from os import getpid
 from typing import Any
 from weakref import WeakKeyDictionary, finalize
 
-from aiohttp import ClientSession, ClientTimeout, DummyCookieJar, ServerDisconnectedError, TCPConnector
+from aiohttp import ClientResponse, ClientSession, ClientTimeout, DummyCookieJar, ServerDisconnectedError, TCPConnector
 from aiohttp.connector import Connection
 from yarl import URL
 
@@ -55,9 +56,13 @@ class _Connector(TCPConnector):
                 async with asyncio.timeout(sending.exchange.connect_timeout):
                     await _confirm(connection, address)
             self._used[connection.protocol] = address.cluster
-            sending.exchange.begin()
         except BaseException:
             connection.close()
+            raise
+        try:
+            sending.exchange.begin()
+        except ConnectionAbortedError:
+            connection.release()  # The other calls of a shared request need not connect again.
             raise
         return connection
 
@@ -99,8 +104,10 @@ class Session:
         # A client may outlive its event loops, whose sessions would then log that they were not closed.
         finalize(self, self._session.detach)
 
-    async def perform(self, exchange: Exchange) -> None:
-        """Sets the outcome. Only connecting has a timeout."""
+    async def perform(
+        self, exchange: Exchange, read: Callable[[ClientResponse], Awaitable[None]] | None = None
+    ) -> None:
+        """Sets the outcome, unless `read` has consumed the response. Only connecting has a timeout."""
         address, body, sending = exchange.address, exchange.body, _Sending(exchange)
         token = _sending.set(sending)
         try:
@@ -113,6 +120,8 @@ class Session:
                 allow_redirects=False,
                 timeout=ClientTimeout(sock_connect=exchange.connect_timeout),
             ) as response:
+                if read:
+                    return await read(response)
                 exchange.outcome = Response(response.status, response.headers, await response.read())
         except Exception as error:
             exchange.outcome = error

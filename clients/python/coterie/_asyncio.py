@@ -12,14 +12,17 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from anyio import CancelScope
 
-from ._connections import MAX_IDLE_PER_NODE, Exchange
+from ._connections import MAX_IDLE_PER_NODE, Address, Exchange
 from ._io import CHECK_INTERVAL, CLEANUP_WAIT, Task, Work
 from ._transport import Transport
 
 if TYPE_CHECKING:
     from ._aiohttp import Session
+    from ._sharing import Entry
 
 T = TypeVar("T")
+
+MAX_UNSHARED = 4  # Up to this number of concurrent attempts, none waits for others.
 
 
 class _Queue:
@@ -45,6 +48,7 @@ class _Queue:
 class _AsyncIO:
     def __init__(self, tls: ssl.SSLContext) -> None:
         from ._aiohttp import Session
+        from ._sharing import Sharing
 
         self._open = partial(Session, tls)
         self._session: Session | None = self._open()  # None once it is closed
@@ -52,6 +56,8 @@ class _AsyncIO:
         # The loop has only weak references to its tasks.
         self._tasks: set[asyncio.Task[object]] = set()
         self._cleanups: set[asyncio.Task[object]] = set()
+        self._sharing = Sharing(self._session, self._tasks)
+        self._attempts = 0  # of those that may share a request
 
     def spawn(self, work: Work[object]) -> Task:
         return _start(work, self._tasks)
@@ -76,6 +82,9 @@ class _AsyncIO:
     def leave(self, url: str) -> None:
         self._queues[url].slots.release()
 
+    def is_collecting(self, url: str, address: Address) -> bool:
+        return self._sharing.is_collecting(address) and not self._queues[url].slots.locked()
+
     async def perform(self, exchange: Exchange) -> None:
         with suppress(TimeoutError):
             async with asyncio.timeout(exchange.timeout):
@@ -93,6 +102,24 @@ class _AsyncIO:
     async def supervise(
         self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]
     ) -> T | None:
+        if not exchange.may_share:
+            return await self._supervise(exchange, due, watch, None)
+        entry = self._sharing.join(exchange, due) if self._session and self._attempts >= MAX_UNSHARED else None
+        self._attempts += 1
+        try:
+            if entry:
+                await entry.woken
+                if not (self._session and (entry.is_waiting or entry.goes_alone)):
+                    return None
+            return await self._supervise(exchange, due, watch, entry)
+        finally:
+            self._attempts -= 1
+            if entry:
+                entry.leave()
+
+    async def _supervise(
+        self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]], entry: "Entry | None"
+    ) -> T | None:
         """Waits without `asyncio.wait` and the task's callbacks, each of which costs a turn of the event loop."""
         loop = asyncio.get_running_loop()
         woken = loop.create_future()
@@ -103,7 +130,8 @@ class _AsyncIO:
 
         async def perform() -> None:
             try:
-                await self._perform(exchange)
+                if not entry or (await entry.wait() and self._session):
+                    await self._perform(exchange)
             finally:
                 self._tasks.discard(task)
                 wake()
@@ -122,6 +150,7 @@ class _AsyncIO:
 
     async def close(self) -> None:
         session, self._session = self._session, None
+        self._sharing.close()
         with CancelScope(shield=True):
             try:
                 if self._cleanups:
@@ -153,8 +182,8 @@ def _start(work: Work[object], tasks: set[asyncio.Task[object]]) -> Task:
 
 class AsyncTransport(Transport):
     def __init__(self, *settings: Any) -> None:
-        # The import is slow, so neither a blocking client nor the first request should wait for it.
-        import_module("._aiohttp", __package__)
+        # Importing aiohttp is slow, so neither a blocking client nor the first request should wait for it.
+        import_module("._sharing", __package__)
         super().__init__(*settings)
 
     def _loop(self) -> asyncio.AbstractEventLoop:

@@ -14,7 +14,7 @@ from threading import Condition, Event, RLock, Thread, local
 from time import monotonic, sleep
 from typing import Any, Generic, TypeVar, cast
 
-from ._connections import Exchange
+from ._connections import Address, Exchange
 from ._http_client import Pool
 from ._io import CHECK_INTERVAL, CLEANUP_WAIT, Task, Work
 from ._transport import Transport
@@ -186,6 +186,9 @@ class _BlockingIO:
 
     def leave(self, url: str) -> None:
         pass
+
+    def is_collecting(self, url: str, address: Address) -> bool:
+        return False
 
     async def perform(self, exchange: Exchange) -> None:
         try:

@@ -74,7 +74,10 @@ class Options:
 
 
 class AsyncCoterie:
-    """`Coterie` for asyncio, with the same settings. Create one, share it among tasks, and close it at the end."""
+    """`Coterie` for asyncio, with the same settings. Create one, share it among tasks, and close it at the end.
+
+    With `share_requests`, many concurrent reads and writes of ordinary keys travel in one request to their node.
+    """
 
     _transport_type: type[Transport] = AsyncTransport
 
@@ -89,6 +92,7 @@ class AsyncCoterie:
         fail_over_to_other_regions: bool = False,
         headers: Mapping[str, str] | None = None,
         direct_routing: bool | None = None,
+        share_requests: bool = True,
     ) -> None:
         if not urls:
             raise ValueError("at least one URL is required")
@@ -107,6 +111,7 @@ class AsyncCoterie:
             require("region", region, str | None, "a str"),
             fail_over_to_other_regions,
             require("direct_routing", direct_routing, bool | None, "a bool"),
+            require("share_requests", share_requests, bool, "a bool"),
         )
         defaults = valid_headers(headers)
         self._sender = Sender(self._transport, {}, defaults=defaults).with_headers(defaults)

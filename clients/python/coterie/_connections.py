@@ -60,6 +60,7 @@ class Exchange:
         body: bytes,
         connect_timeout: float,
         timeout: float,
+        may_share: bool = False,
     ) -> None:
         self.address = address
         self.method = method
@@ -68,6 +69,7 @@ class Exchange:
         self.body = body
         self.connect_timeout = connect_timeout
         self.timeout = timeout
+        self.may_share = may_share
         self.outcome: Response | Exception = TimeoutError("timed out")
         self.was_sent = self.is_aborted = False
         self._lock = Lock()

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Coroutine
 from typing import Any, Protocol, TypeVar
 
-from ._connections import Exchange
+from ._connections import Address, Exchange
 
 T = TypeVar("T")
 Work = Callable[[], Coroutine[Any, Any, T]]
@@ -44,6 +44,9 @@ class IO(Protocol):
 
     def leave(self, url: str) -> None:
         """Makes room for the next request."""
+
+    def is_collecting(self, url: str, address: Address) -> bool:
+        """Whether a request to this node is about to be shared, and has room for another call."""
 
     async def perform(self, exchange: Exchange) -> None:
         """Sends the request, and sets its outcome."""

@@ -53,7 +53,9 @@ def require_unique_fields(body: bytes) -> None:
 
 def _source(body: bytes | str) -> str:
     # json.loads would accept encoded surrogates, which are not valid UTF-8.
-    return body if isinstance(body, str) else body.decode(json.detect_encoding(body))
+    if isinstance(body, str):
+        return body
+    return body.decode("utf-8" if body[:2] == b'{"' else json.detect_encoding(body))  # The detection is slow.
 
 
 def encode(value: Any) -> bytes:

@@ -72,7 +72,7 @@ class AsyncKeys(ABC, Generic[T]):
 
     async def get(self, key: str, *, timeout: Duration | None = None) -> Versioned[T]:
         """Reads a key, and merges its siblings. A value wins over a concurrent delete."""
-        response = await self._sender.within(timeout).send("GET", self._target(key))
+        response = await self._sender.within(timeout).send("GET", self._target(key), may_share=not self._is_strong)
         return self._merged(key, response_siblings(response), self._version(response), _is_partial(response))
 
     async def delete(self, key: str | Versioned[T], *, timeout: Duration | None = None) -> Versioned[T]:
@@ -304,7 +304,8 @@ class AsyncKeys(ABC, Generic[T]):
         return deleted
 
     def _send(self, write: Write, headers: dict[str, str]) -> Awaitable[Response]:
-        return self._sender.send(write.method, self._target(write.key), write.headers | headers, write.body, True)
+        target, headers = self._target(write.key), write.headers | headers
+        return self._sender.send(write.method, target, headers, write.body, True, may_share=not self._is_strong)
 
     def _written(self, key: str, value: T | None, response: Response | None) -> Versioned[T]:
         if response is None:

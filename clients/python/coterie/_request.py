@@ -50,4 +50,5 @@ class Request:
     read_only: bool = False  # a POST that only reads
     may_be_missing: bool = False  # a write that returns the 404 for an absent key
     leaves_frozen_node: bool = False  # a write that fails rather than waits for such a node, if there is another
+    may_share: bool = False  # a GET, PUT or DELETE of an ordinary key, whose caller needs only an entry's headers
     outlives_client: bool = False  # a cleanup, which is also sent after the client is closed

@@ -45,18 +45,38 @@ class Router:
         self._members: dict[Address, Node] = {}
         self._region: str | None = None
         self._replicas: list[list[Node]] = []  # by partition
+        self._complete_replicas: list[Node] = []  # those of every partition
 
-    def replica(self, target: str) -> Node | None:
-        """Returns the first healthy replica. The first of all is a primary for every N, and proposes a strong key."""
-        replicas = self._replicas
-        if not replicas or (partition := partition_of(target, len(replicas))) is None:
+    def replica(self, target: str, is_shared_read: bool = False) -> Node | None:
+        """Returns the first healthy replica. The first of all is a primary for every N, and proposes a strong key.
+
+        A read that may share a request prefers a replica for which other calls are already waiting. The first of
+        those has chosen by its key, so the load stays even.
+        """
+        if not (replicas := self._replicas):
             return None
+        # A node that has all keys saves the hash.
+        if is_shared_read and (node := self._collecting(self._complete_replicas)):
+            return node
+        if (partition := partition_of(target, len(replicas))) is None:
+            return None
+        if is_shared_read and (node := self._collecting(replicas[partition])):
+            return node
         for node in replicas[partition]:
-            # Only a node of the expected cluster names its region to a probe.
-            if node.region == self._region and node.is_healthy():
+            if self._is_usable(node):
                 return node
             node.probe(RARE_INTERVAL if node.region is None else PROBE_INTERVAL)
         return None
+
+    def _collecting(self, nodes: list[Node]) -> Node | None:
+        for node in nodes:
+            if self._io.is_collecting(node.url, node.address) and self._is_usable(node):
+                return node
+        return None
+
+    def _is_usable(self, node: Node) -> bool:
+        """Only a node of the expected cluster names its region to a probe."""
+        return node.region == self._region and node.is_healthy()
 
     def on_response(self, request: Request, response: Response) -> None:
         """Fetches the ring, with this request's access token, if it is old or has another epoch."""
@@ -115,6 +135,7 @@ class Router:
         self._members = {node.address: node for node in nodes.values()}
         self._region, self._epoch, self._source = region, str(cluster["epoch"]), source
         self._replicas = [[nodes[name] for name in each["preferenceList"] if name in nodes] for each in partitions]
+        self._complete_replicas = [node for node in nodes.values() if all(node in each for each in self._replicas)]
 
     def _node(self, cluster: str, authority: str) -> Node:
         """Keeps what is known about an address."""

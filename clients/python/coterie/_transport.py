@@ -55,10 +55,12 @@ class Transport(ABC):
         region: str | None,
         fail_over: bool,
         direct_routing: bool | None,
+        share_requests: bool = True,
     ) -> None:
         self.headers = _HEADERS | _lower_case(headers)
         self.timeout = timeout
         self.attempts = attempts
+        self.shares_requests = share_requests
         self.turns = count()
         self.is_closed = False
         self._urls = urls
@@ -165,6 +167,7 @@ class _Call:
         self.request = request
         self.is_read = request.read_only or request.method in ("GET", "HEAD")
         self.is_key_read = self.is_read and not request.wait and bool(_KEY.match(request.target))
+        self.may_share = request.may_share and transport.shares_requests
         self.timeout = request.timeout or transport.timeout
         self.deadline = inf if request.deadline is None else request.deadline
         self.turn = next(transport.turns)
@@ -251,7 +254,8 @@ class _Call:
         return node.is_down() and bool(self.alternative(node))
 
     async def choose(self, expires: float) -> tuple[Node, Exception | None]:
-        if self.router and not self.tried and (replica := self.router.replica(self.request.target)):
+        is_shared_read = self.is_read and self.may_share
+        if self.router and not self.tried and (replica := self.router.replica(self.request.target, is_shared_read)):
             self.uses_probes = True
             self.attempts += replica.is_discovered  # The given URLs keep all their attempts.
             return replica, None
@@ -281,7 +285,9 @@ class _Call:
         if request.tag:
             headers[ATTEMPT.lower()] = str(request.tag)
         timeout = max(expires - now, 0)
-        exchange = Exchange(node.address, request.method, request.target, headers, body, connect_timeout, timeout)
+        exchange = Exchange(
+            node.address, request.method, request.target, headers, body, connect_timeout, timeout, self.may_share
+        )
         is_resend = self.may_have_applied or bool(self.running)
         self.running.append(attempt := _Attempt(node, exchange, now, expires))
         if self.has_ended:

@@ -270,6 +270,7 @@ class ClientScenariosTest {
                 "batches.py",
                 "round_trips.py",
                 "routing.py",
+                "sharing.py",
                 "inputs.js",
                 "calls.js",
                 "transactions.js",
