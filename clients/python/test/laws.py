@@ -1,5 +1,6 @@
 """Makes the calls that `LawDriver.java` orders, several at a time."""
 
+import asyncio
 import inspect
 import json
 import ssl
@@ -8,11 +9,14 @@ from datetime import timedelta
 from threading import Lock, Thread
 from typing import Any
 
+import anyio
+
 import coterie
-from coterie import Coterie, CoterieError, Options, Transaction, Versioned
+from coterie import AsyncCoterie, Coterie, CoterieError, Options, Tracked, Transaction, Versioned, _asyncio, _sharing
 
 KEY = "k"
 TTL = timedelta(days=20)
+TIMEOUT = 3600  # Only a timeout that the order sets may end a request.
 
 MAP_CHANGES: dict[str, dict[str, Any]] = {
     "increment": {"increment": {"n": 1}},
@@ -51,6 +55,10 @@ SEND_NOTHING = {"with_headers", "with_once", "bucket", "maps", "strong_bucket", 
 # Each client would otherwise load the system's certificates.
 TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
+# Only the orders that share use the asyncio client, which then multiplexes even a lone request.
+_asyncio.MAX_UNSHARED, _sharing.MIN_ENTRIES = 0, 1
+anyio.run(anyio.sleep, 0)  # anyio 3 fails if several threads load its backend at once.
+
 used: set[str] = set()
 output = Lock()
 
@@ -72,7 +80,7 @@ def unused_methods() -> list[str]:
 
 
 class Call:
-    def __init__(self, plain: Coterie, order: dict[str, Any]) -> None:
+    def __init__(self, plain: Any, order: dict[str, Any]) -> None:
         self.name, place = order["bucket"], order["place"]
         self.receiver, self.method, *self.words = order["call"].replace(".", " ").split()
         argument = order["option"] if place == "argument" else ""
@@ -110,7 +118,7 @@ class Call:
                 return invoke(bucket, method, KEY, TTL, **self.timeout)
             case "tracked":
                 inner = "update" if self.receiver == "maps" else "overwrite"
-                return invoke(bucket, method, lambda view: self.on_bucket(view, inner)).result
+                return invoke(bucket, method, lambda view: self.on_bucket(view, inner))
             case "page" | "delete_all":
                 return invoke(bucket, method, **self.timeout)
             case "range":
@@ -171,16 +179,26 @@ def respond(name: str, result: object) -> None:
         print(json.dumps([name, result]), flush=True)
 
 
+def run_alone(order: dict[str, Any]) -> tuple[Any, int]:
+    with Coterie(order["url"], timeout=TIMEOUT, tls=TLS) as client:
+        call = Call(client, order)
+        return call.run(), call.flushes
+
+
+async def run_shared(order: dict[str, Any]) -> tuple[Any, int]:
+    async with AsyncCoterie(order["url"], timeout=TIMEOUT, tls=TLS) as client:
+        return await Call(client, order).run(), 0
+
+
 def run(order: dict[str, Any]) -> None:
     try:
-        # Only a timeout that the order sets may end a request.
-        with Coterie(order["url"], timeout=3600, tls=TLS) as client:
-            call = Call(client, order)
-            value = call.run()
+        value, flushes = asyncio.run(run_shared(order)) if order["shares"] else run_alone(order)
         version = None
+        if isinstance(value, Tracked):
+            value = value.result
         if isinstance(value, Versioned):
             value, version = value.value, value.version
-        respond(order["bucket"], {"value": repr(value), "version": version, "flushes": call.flushes})
+        respond(order["bucket"], {"value": repr(value), "version": version, "flushes": flushes})
     except CoterieError as error:
         respond(order["bucket"], {"error": error.code})
     except Exception as error:
