@@ -36,7 +36,9 @@ class Calls(TestCase):
                 if name[0] != "_"
             }
 
-        self.assertEqual(signature(Coterie), signature(AsyncCoterie))
+        settings = dict(signature(AsyncCoterie).parameters)
+        del settings["share_requests"]  # The blocking client does not share.
+        self.assertEqual(list(signature(Coterie).parameters.values()), list(settings.values()))
         for kind in "Coterie", "Bucket", "StrongBucket", "MapBucket", "Batch":
             self.assertEqual(methods(kind), methods("Async" + kind))
 
