@@ -14,10 +14,14 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The Java program of {@link ClientsExperiment}. */
 final class JavaClientLoad {
 
+    private static final int CALLERS = 64;
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final HttpClient http =
@@ -53,6 +57,19 @@ final class JavaClientLoad {
         measure("bare get", count, 1, () -> JSON.readTree(send(HttpRequest.newBuilder(uri))));
         measure("get", count, 1, () -> bucket.get("key").value());
         measure("each get of a batch", count / 10, 100, this::batch);
+        measure("each get of 64 callers", 1, CALLERS * (count / 8), () -> getConcurrently(count / 8));
+    }
+
+    private Object getConcurrently(int callsEach) {
+        List<CompletableFuture<?>> callers = new ArrayList<>();
+        for (int i = 0; i < CALLERS; i++) {
+            CompletableFuture<?> calls = bucket.async().get("key");
+            for (int call = 1; call < callsEach; call++) {
+                calls = calls.thenCompose(_ -> bucket.async().get("key"));
+            }
+            callers.add(calls);
+        }
+        return callers.stream().map(CompletableFuture::join).toList();
     }
 
     private byte[] barePut() throws IOException, InterruptedException {

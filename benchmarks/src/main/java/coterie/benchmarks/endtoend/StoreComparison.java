@@ -22,6 +22,9 @@ final class StoreComparison {
     /** The bucket in which the last write wins, as it does in the other stores. */
     static final String BUCKET = "last";
 
+    /** The bucket of the Java client, which has the default settings. */
+    static final String CLIENT_BUCKET = "client";
+
     private static final String COTERIE_LABEL = "Coterie";
     private static final String STRONG_LABEL = "Coterie, strong keys";
 
@@ -31,6 +34,7 @@ final class StoreComparison {
     private final Testbed testbed;
     private final Testbed.Case coterieCase;
     private final Testbed.Case siblingsCase;
+    private final Testbed.Case clientCase;
     private final List<Testbed.Case> storeCases = new ArrayList<>();
 
     private Testbed.@Nullable Case strongCase;
@@ -46,11 +50,12 @@ final class StoreComparison {
 
     /** Loads the keys into each store, and warms it up. */
     StoreComparison(
-            Testbed testbed, SystemUnderTest coterieNodes, Map<String, SystemUnderTest> otherStores)
+            Testbed testbed, SystemUnderTest coterieNodes, SystemUnderTest javaClient, Map<String, SystemUnderTest> otherStores)
             throws IOException, InterruptedException {
         this.testbed = testbed;
         coterieCase = newCase(COTERIE_LABEL, coterieNodes, BUCKET).preload();
         siblingsCase = newCase("Coterie, siblings kept", coterieNodes, "siblings").preload();
+        clientCase = newCase("Coterie, Java client", javaClient, CLIENT_BUCKET).preload();
         storeCases.add(coterieCase);
         for (Map.Entry<String, SystemUnderTest> otherStore : otherStores.entrySet()) {
             storeCases.add(newCase(otherStore.getKey(), otherStore.getValue(), BUCKET).preload());
@@ -82,6 +87,7 @@ final class StoreComparison {
     private List<Testbed.Case> storesAndStrongKeys(Mix mix)
             throws IOException, InterruptedException {
         List<Testbed.Case> cases = new ArrayList<>(withMix(mix, storeCases));
+        cases.addAll(withMix(mix, List.of(clientCase)));
         cases.add(strongCase().with(strongVariant(mix)));
         return cases;
     }

@@ -5,7 +5,9 @@ import static coterie.benchmarks.harness.Formats.format;
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
+import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.ProcessCluster;
+import coterie.benchmarks.peers.JavaClientDriver;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.peers.Etcd;
 import coterie.benchmarks.peers.ExternalStore;
@@ -146,8 +148,11 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
         try (ProcessCluster cluster = testbed.startNodes()) {
             cluster.setBucketProperties(
                     StoreComparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
+            List<Endpoint> nodes = cluster.allNodes().endpoints();
+            SystemUnderTest javaClient =
+                    cluster.through(new JavaClientDriver(nodes, StoreComparison.CLIENT_BUCKET), nodes);
             StoreComparison comparison =
-                    new StoreComparison(testbed, cluster.allNodes(), otherStores);
+                    new StoreComparison(testbed, cluster.allNodes(), javaClient, otherStores);
             return comparison.compareWithOtherStores(parts, requestsPerSecond);
         }
     }

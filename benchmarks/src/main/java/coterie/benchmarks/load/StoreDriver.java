@@ -3,7 +3,7 @@ package coterie.benchmarks.load;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reads and writes the keys of a store other than Coterie, through that store's own Java driver.
+ * Reads and writes the keys of a store through its own Java driver.
  * Thread-safe. No method waits for the store, and a failed request completes exceptionally.
  */
 public interface StoreDriver extends AutoCloseable {

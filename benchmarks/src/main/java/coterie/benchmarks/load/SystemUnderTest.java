@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param endpoints their addresses; at least one
  * @param routing how requests are spread over them
  * @param cpuTime reads their CPU time
- * @param driver the client of another store, or null for Coterie
+ * @param driver the store's own client, or null for the load generator's requests to Coterie
  */
 public record SystemUnderTest(
         List<Endpoint> endpoints,

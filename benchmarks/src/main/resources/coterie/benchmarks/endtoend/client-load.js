@@ -24,6 +24,13 @@ async function batch() {
   return (await requests.flush()).map((result) => result.get(bucket).value);
 }
 
+function getConcurrently(callsEach) {
+  const caller = async () => {
+    for (let i = 0; i < callsEach; i++) await bucket.get("key");
+  };
+  return Promise.all(Array.from({ length: 64 }, caller));
+}
+
 async function measure(name, calls, keysPerCall, call) {
   const before = process.cpuUsage();
   for (let i = 0; i < calls; i++) await call();
@@ -39,6 +46,7 @@ async function main() {
     await measure("bare get", count, 1, async () => JSON.parse(await bare("GET")));
     await measure("get", count, 1, async () => (await bucket.get("key")).value);
     await measure("each get of a batch", count / 10, 100, batch);
+    await measure("each get of 64 callers", 1, 64 * (count >> 3), () => getConcurrently(count >> 3));
   }
 }
 

@@ -1,13 +1,15 @@
 """The Python program of ClientsExperiment. It runs in the repository's root."""
 
+import asyncio
 import http.client
 import json
 import sys
 import time
+from importlib.util import find_spec
 from typing import Callable, Optional
 
 sys.path.insert(0, "clients/python")
-from coterie import Coterie  # noqa: E402
+from coterie import AsyncCoterie, Coterie  # noqa: E402
 
 url, rounds, count, value = sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), json.loads(sys.argv[4])
 coterie = Coterie(url)
@@ -33,6 +35,17 @@ def batch() -> object:
     return [result.get().value for result in results]
 
 
+async def get_concurrently(calls_each: int) -> None:
+    async with AsyncCoterie(url) as client:
+        shared = client.bucket("python", merge=lambda a, b: a)
+
+        async def caller() -> None:
+            for _ in range(calls_each):
+                await shared.get("key")
+
+        await asyncio.gather(*(caller() for _ in range(64)))
+
+
 def measure(name: str, calls: int, keys_per_call: int, call: Callable[[], object]) -> None:
     before = time.process_time()
     for _ in range(calls):
@@ -46,3 +59,5 @@ for _ in range(rounds):
     measure("bare get", count, 1, lambda: json.loads(bare("GET", {})))
     measure("get", count, 1, lambda: bucket.get("key").value)
     measure("each get of a batch", count // 10, 100, batch)
+    if find_spec("aiohttp"):
+        measure("each get of 64 callers", 1, 64 * (count // 8), lambda: asyncio.run(get_concurrently(count // 8)))
