@@ -1,7 +1,9 @@
 package coterie.client;
 
 import java.time.Duration;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
@@ -12,6 +14,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The threads that all clients share. They are daemons, and end when they are idle. */
 final class Threads {
@@ -40,6 +43,9 @@ final class Threads {
                     TimeUnit.SECONDS,
                     new SynchronousQueue<>(),
                     daemonFactory("coterie-callback"));
+
+    private static final Queue<Runnable> PENDING_CALLBACKS = new ConcurrentLinkedQueue<>();
+    private static final AtomicBoolean IS_THREAD_REQUESTED = new AtomicBoolean();
 
     /**
      * Callbacks that wait for other requests cannot deadlock here, because a ForkJoinPool then adds
@@ -96,10 +102,34 @@ final class Threads {
 
     /** Runs the application's code, which may block, so it gets a new thread if none is idle. */
     static void runCallback(Runnable task) {
-        try {
-            CALLBACKS.execute(task);
-        } catch (RejectedExecutionException | OutOfMemoryError noThread) {
-            EXCESS_CALLBACKS.execute(task);
+        PENDING_CALLBACKS.add(task);
+        requestCallbackThread();
+    }
+
+    /**
+     * The results of a shared request arrive together, and waking a thread costs more than most
+     * callbacks. So one thread is woken at a time, and those that are awake take further tasks.
+     */
+    private static void requestCallbackThread() {
+        if (!PENDING_CALLBACKS.isEmpty() && IS_THREAD_REQUESTED.compareAndSet(false, true)) {
+            try {
+                CALLBACKS.execute(Threads::runPendingCallbacks);
+            } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+                IS_THREAD_REQUESTED.set(false);
+                for (Runnable task; (task = PENDING_CALLBACKS.poll()) != null; ) {
+                    EXCESS_CALLBACKS.execute(task);
+                }
+            }
+        }
+    }
+
+    private static void runPendingCallbacks() {
+        IS_THREAD_REQUESTED.set(false);
+        for (Runnable task; (task = PENDING_CALLBACKS.poll()) != null; ) {
+            requestCallbackThread();
+            task.run();
+            // An interrupt that a callback has left must not reach the next one.
+            var _ = Thread.interrupted();
         }
     }
 
