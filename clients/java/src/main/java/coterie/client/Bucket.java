@@ -1,5 +1,8 @@
 package coterie.client;
 
+import static coterie.client.RequestDispatcher.Mode.SHAREABLE;
+import static coterie.client.RequestDispatcher.Mode.TAGGED;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -116,18 +119,19 @@ public final class Bucket<T> {
      * there is no value.
      */
     public CompletableFuture<Optional<Instant>> expiresAt(String key) {
-        return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reportedExpiry);
+        return Cancellation.map(
+                client.send(request("GET", key), SHAREABLE), WriteExpiry::reportedExpiry);
     }
 
     /** Reads a key and merges its siblings. A value wins over a concurrent delete. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return Cancellation.map(
-                client.send(request("GET", key)), response -> decode(key, response));
+                client.send(request("GET", key), SHAREABLE), response -> decode(key, response));
     }
 
     /** The request of a blocking get, whose caller decodes the response. */
     CompletableFuture<Response> sendBlockingGet(String key) {
-        return client.onCallingThread().send(request("GET", key));
+        return client.onCallingThread().send(request("GET", key), SHAREABLE);
     }
 
     Versioned<T> decode(String key, Response response) {
@@ -188,7 +192,7 @@ public final class Bucket<T> {
                         merge,
                         expiry);
         return Cancellation.readThenWrite(
-                exact.client.send(request("GET", key)),
+                exact.client.send(request("GET", key), SHAREABLE),
                 executor,
                 read -> {
                     Versioned<T> current = exact.decode(key, read);
@@ -257,8 +261,8 @@ public final class Bucket<T> {
 
     private CompletableFuture<Response> send(Request write) {
         return client.resendsWrites()
-                ? client.send(write, RequestDispatcher.Mode.TAGGED)
-                : client.send(write);
+                ? client.send(write, SHAREABLE, TAGGED)
+                : client.send(write, SHAREABLE);
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */

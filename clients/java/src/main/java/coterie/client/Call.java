@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The attempts pool their timeouts into one deadline, which also bounds the queue and probes.
  * Otherwise a write that leaves the queue just in time would end with an unknown outcome.
+ *
+ * <p>An attempt that shares its request has neither a connection nor a thread of its own.
  */
 final class Call {
 
@@ -54,7 +56,9 @@ final class Call {
     private final RequestDispatcher dispatcher;
     private final Transport transport;
     private final NodeSelector nodes;
+    private final RequestGroups groups;
     private final Request request;
+    private final @Nullable Shareable shareable;
     private final Duration timeout;
     private final Duration exchangeTimeout;
     private final CallPlan plan;
@@ -94,7 +98,13 @@ final class Call {
         this.transport = dispatcher.transport;
         this.nodes = dispatcher.nodes;
         this.request = request;
-        this.firstTemplate = HttpClients.template(request);
+        this.groups = dispatcher.groups;
+        this.shareable =
+                plan.modes().contains(Mode.SHAREABLE) && groups.policy != RequestGroups.Policy.NEVER
+                        ? Shareable.of(request)
+                        : null;
+        // A shareable request has nothing that HTTP cannot carry.
+        this.firstTemplate = shareable == null ? HttpClients.template(request) : null;
         this.timeout = timeout;
         this.plan = plan;
         this.isRead = request.isRead() || plan.modes().contains(Mode.READ_ONLY);
@@ -110,7 +120,7 @@ final class Call {
         this.isQueued = !plan.modes().contains(Mode.UNQUEUED);
         this.isKeyRead =
                 isRead
-                        && KeyPlacement.isForOneKey(request.target())
+                        && (shareable != null || KeyPlacement.isForOneKey(request.target()))
                         && !request.target().contains("?");
         this.mayHaveApplied = plan.modes().contains(Mode.SENT_BEFORE);
         this.turn = nodes.nextTurn();
@@ -139,9 +149,14 @@ final class Call {
         if (isQueued && !transport.tryAccept()) {
             return CompletableFuture.failedFuture(new CompletionException(rejection()));
         }
-        if (!(mayBlock && isQueued && tryAttemptHere())) {
-            enqueue(this::attempt, isQueued);
+        if (shareable != null) {
+            groups.calls.incrementAndGet();
         }
+        run(() -> {
+            if (!((mayBlock && isQueued) ? tryAttemptHere() : tryShare(false))) {
+                enqueueAttempt();
+            }
+        });
         // The caller ends the call by completing its result.
         var _ = result.whenComplete((response, failure) -> finish(() -> {}, Runnable::run));
         return result;
@@ -151,10 +166,41 @@ final class Call {
         Thread caller = Thread.currentThread();
         setBlockedCaller(caller);
         try {
-            return !caller.isInterrupted() && transport.tryRun(() -> run(this::attempt), position);
+            return !caller.isInterrupted()
+                    && (tryShare(true) || transport.tryRun(() -> run(this::attempt), position));
         } finally {
             setBlockedCaller(null);
         }
+    }
+
+    /** Makes the first attempt in a group, unless that would overtake the queue. */
+    private boolean tryShare(boolean mayBlock) {
+        Endpoint node = chooseForSharing();
+        if (node == null
+                || !(transport.hasFreeConnection()
+                        || (transport.queueLength() == 0 && hasRoom(node)))) {
+            return false;
+        }
+        beginShared(node, mayBlock);
+        return true;
+    }
+
+    /** Returns null if the attempt must not share a request, or must first wait for a probe. */
+    private @Nullable Endpoint chooseForSharing() {
+        if (shareable == null || !groups.shouldShare(shareable)) {
+            return null;
+        }
+        List<Endpoint> unidentified = nodes.unidentified();
+        Endpoint node = choose();
+        return node != null && !unidentified.contains(node) && canShare(node) ? node : null;
+    }
+
+    private synchronized boolean canShare(Endpoint node) {
+        return node.acceptsSharing() && !needsProbe(node, tried.size() + 1);
+    }
+
+    private boolean hasRoom(Endpoint node) {
+        return shareable != null && groups.hasRoom(node, shareable);
     }
 
     private synchronized void setBlockedCaller(@Nullable Thread caller) {
@@ -172,7 +218,15 @@ final class Call {
                         null);
     }
 
-    private synchronized void enqueue(Runnable step, boolean waitsForConnection) {
+    private void enqueueAttempt() {
+        enqueue(this::attempt, isQueued, shareable);
+    }
+
+    /**
+     * @param joining null unless the step is an attempt that a group can take out of the queue
+     */
+    private synchronized void enqueue(
+            Runnable step, boolean waitsForConnection, @Nullable Shareable joining) {
         if (isFinished) {
             return;
         }
@@ -189,6 +243,12 @@ final class Call {
             if (!queued.waitsForConnection()) {
                 return;
             }
+            if (joining != null) {
+                queued.setJoining(
+                        new Transport.Joining(
+                                joining.outerHeaders(),
+                                () -> run(() -> tryJoin(queued, dequeued))));
+            }
             Future<?> expiry =
                     Threads.schedule(
                             timeLeft(),
@@ -204,6 +264,14 @@ final class Call {
                     });
         } catch (RejectedExecutionException | OutOfMemoryError e) {
             abandonAttempt(transport.isClosed() ? rejection() : e);
+        }
+    }
+
+    private void tryJoin(Transport.Queued queued, CompletableFuture<Void> dequeued) {
+        Endpoint node = chooseForSharing();
+        if (node != null && hasRoom(node) && queued.withdraw()) {
+            dequeued.complete(null);
+            beginShared(node, false);
         }
     }
 
@@ -249,10 +317,15 @@ final class Call {
             }
             node = choose();
         }
+        Throwable probeFailure = probed.get(node);
         if (node == null) {
             failForRegion();
+        } else if (probeFailure == null
+                && shareable != null
+                && groups.shouldShare(shareable)
+                && canShare(node)) {
+            beginShared(node, false);
         } else if (begin(node)) {
-            Throwable probeFailure = probed.get(node);
             if (probeFailure == null) {
                 sendTo(node);
             } else {
@@ -263,9 +336,10 @@ final class Call {
 
     private synchronized @Nullable Endpoint choose() {
         boolean isRepeatable = isRead || (isAlwaysResent() && dispatcher.attempts() > 1);
-        // Only the connections to given URLs can stream a response.
+        // A response that the application streams always comes from a given URL.
         String target = plan.modes().contains(Mode.STREAMED) ? "" : plan.routeBy();
-        return nodes.choose(target, turn, tried, isRepeatable);
+        // A write keeps its first replica, because each coordinator enlarges the key's context.
+        return nodes.choose(target, turn, tried, isRepeatable, node -> isRead && hasRoom(node));
     }
 
     private synchronized void failForRegion() {
@@ -317,12 +391,11 @@ final class Call {
     }
 
     private void sendTo(Endpoint node) {
-        boolean isProbing = needsProbe(node);
         int connections = isQueued ? 1 : 0;
         RevocableBody body = null;
         node.inFlight.addAndGet(connections);
         try {
-            if (isProbing) {
+            if (needsProbe(node, attemptsBegun())) {
                 checkLiveness(node, false);
             }
             Duration nodeWait = plan.nodeWait();
@@ -330,7 +403,14 @@ final class Call {
             body =
                     new RevocableBody(
                             plan.body() == null ? current.body() : plan.body().get(), isRead);
-            onResponse(node, exchange(node, current, body, nodeWait));
+            HttpRequest.Builder builder = takeTemplate().method(current.method(), body);
+            if (tag != null) {
+                builder.setHeader(AttemptTag.HEADER, tag.headerValue());
+            }
+            var response =
+                    node.send(
+                            builder, current.target(), body, plan.modes().contains(Mode.STREAMED));
+            await(node, newExchange(node, response, body, nodeWait));
         } catch (IOException | TimeoutException e) {
             if (!abort.isDone()) {
                 onFailure(node, e, body == null || body.tryRevoke());
@@ -342,6 +422,38 @@ final class Call {
         }
     }
 
+    private synchronized int attemptsBegun() {
+        return tried.size();
+    }
+
+    /**
+     * @param mayBlock whether this thread waits for the response. It must not hold a connection
+     */
+    private void beginShared(Endpoint node, boolean mayBlock) {
+        if (!begin(node)) {
+            return;
+        }
+        RevocableBody body = new RevocableBody(request.body(), isRead);
+        SharedExchange.Entry entry =
+                new SharedExchange.Entry(
+                        Objects.requireNonNull(shareable),
+                        tag == null ? null : tag.headerValue(),
+                        body);
+        try {
+            groups.add(node, entry);
+        } catch (RejectedExecutionException _) {
+            fail(rejection());
+            return;
+        }
+        transport.onServed(position);
+        Exchange exchange = newExchange(node, entry.response, body, Duration.ZERO);
+        if (mayBlock) {
+            await(node, exchange);
+        } else {
+            watch(node, exchange, timeToFirstCheck());
+        }
+    }
+
     private void checkLiveness(Endpoint node, boolean hasSentUnnamed)
             throws IOException, TimeoutException, InterruptedException {
         node.checkLiveness(
@@ -349,8 +461,8 @@ final class Call {
     }
 
     /** Once a frozen node has a write that is not idempotent, it cannot go to another node. */
-    private synchronized boolean needsProbe(Endpoint node) {
-        return tried.size() <= dispatcher.probedAttempts
+    private synchronized boolean needsProbe(Endpoint node, int attempt) {
+        return attempt <= dispatcher.probedAttempts
                 && !isAlwaysResent()
                 && !node.hasRespondedWithin(Endpoint.PROBE_INTERVAL);
     }
@@ -360,35 +472,72 @@ final class Call {
                 && (isRead || request.isIdempotent() || plan.modes().contains(Mode.IDEMPOTENT));
     }
 
-    private HttpResponse<InputStream> exchange(
-            Endpoint node, Request current, RevocableBody body, Duration nodeWait)
+    private Exchange newExchange(
+            Endpoint node,
+            CompletableFuture<HttpResponse<InputStream>> response,
+            RevocableBody body,
+            Duration nodeWait) {
+        Duration limit = min(exchangeTimeout.plus(nodeWait), timeLeft());
+        return new Exchange(response, body, limit, connectTimeout(node), abort.copy());
+    }
+
+    private Duration timeToFirstCheck() {
+        return isQueued ? dispatcher.hedges.delay() : CHECK_INTERVAL;
+    }
+
+    private Duration checkInterval() {
+        return isQueued ? CHECK_INTERVAL : Endpoint.PROBE_INTERVAL;
+    }
+
+    private void await(Endpoint node, Exchange exchange) {
+        Duration time = timeToFirstCheck();
+        while (isInFlightAfter(time, node, exchange)) {
+            time = checkInterval();
+        }
+    }
+
+    /** Like {@link #await}, without a thread. */
+    private void watch(Endpoint node, Exchange exchange, Duration time) {
+        exchange.whenDue(
+                time,
+                () -> {
+                    try {
+                        if (isInFlightAfter(Duration.ZERO, node, exchange)) {
+                            watch(node, exchange, checkInterval());
+                        }
+                    } catch (RuntimeException | Error e) {
+                        fail(e);
+                    }
+                });
+    }
+
+    /** Waits for an attempt's outcome and acts on it, or else checks its node. */
+    private boolean isInFlightAfter(Duration time, Endpoint node, Exchange exchange) {
+        try {
+            HttpResponse<InputStream> response = exchange.poll(time);
+            if (response == null) {
+                check(node, exchange);
+                return true;
+            }
+            requireSender(node, response);
+            node.onResponse(response);
+            if (isKeyRead) {
+                dispatcher.hedges.onRead(exchange.elapsedNanos());
+            }
+            onResponse(node, response);
+        } catch (IOException | TimeoutException e) {
+            if (!abort.isDone()) {
+                onFailure(node, e, exchange.tryRevoke());
+            }
+        } catch (InterruptedException e) {
+            onInterrupt(e);
+        }
+        return false;
+    }
+
+    /** Only a node can acknowledge a call. */
+    private void requireSender(Endpoint node, HttpResponse<InputStream> response)
             throws IOException, TimeoutException, InterruptedException {
-        long startNanos = System.nanoTime();
-        HttpRequest.Builder builder = takeTemplate().method(current.method(), body);
-        if (tag != null) {
-            builder.setHeader(AttemptTag.HEADER, tag.headerValue());
-        }
-        CompletableFuture<Void> abortAttempt = abort.copy();
-        Exchange exchange =
-                new Exchange(
-                        node.send(
-                                builder,
-                                current.target(),
-                                body,
-                                plan.modes().contains(Mode.STREAMED)),
-                        body,
-                        min(exchangeTimeout.plus(nodeWait), timeLeft()),
-                        connectTimeout(node),
-                        abortAttempt);
-        HttpResponse<InputStream> response =
-                nodes.usesProbes()
-                        ? exchange.poll(isQueued ? dispatcher.hedges.delay() : CHECK_INTERVAL)
-                        : exchange.await();
-        while (response == null) {
-            Duration interval = isQueued ? CHECK_INTERVAL : Endpoint.PROBE_INTERVAL;
-            check(node, interval, abortAttempt);
-            response = exchange.poll(interval);
-        }
         int status = response.statusCode();
         boolean isSuccess = status <= 300 || status == 304;
         boolean isAccepted = false;
@@ -407,11 +556,6 @@ final class Call {
         if (!isAccepted) {
             throw new ForeignResponseException(ClusterHeader.describeForeign(status));
         }
-        node.onResponse(response);
-        if (isKeyRead) {
-            dispatcher.hedges.onRead(System.nanoTime() - startNanos);
-        }
-        return response;
     }
 
     /** The first attempt uses the one with which the constructor has checked the request. */
@@ -432,12 +576,11 @@ final class Call {
      * all connections, so their rescue bypasses the queue. A sick node must not overtake a healthy
      * one, because its response may be stale.
      */
-    private synchronized void check(
-            Endpoint node, Duration interval, CompletableFuture<Void> abortAttempt) {
-        if (isFinished || transport.isClosed()) {
+    private synchronized void check(Endpoint node, Exchange exchange) {
+        if (isFinished || transport.isClosed() || !nodes.usesProbes()) {
             return;
         }
-        node.probeAtMostEvery(interval);
+        node.probeAtMostEvery(checkInterval());
         boolean isFrozen = node.isFrozen();
         // A long poll could wait in vain on a sick node.
         boolean missesChanges = isRead && !isQueued && node.isSick();
@@ -457,11 +600,11 @@ final class Call {
                         ? waitsForLock || mayResend()
                         : missesChanges ? !other.isSick() : tryHedge(node, other))) {
             if (tag != null || waitsForLock) {
-                abortAttempt.complete(null);
+                exchange.abort();
             } else {
                 isHedged = true;
                 countAttempt(other);
-                enqueue(() -> sendTo(other), isQueued && !isFrozen);
+                enqueue(() -> sendTo(other), isQueued && !isFrozen, null);
             }
         }
     }
@@ -558,7 +701,7 @@ final class Call {
 
     private synchronized void retryIn(Duration pause) {
         deadlineNanos += pause.toNanos();
-        Threads.scheduleUnless(abort, pause, () -> enqueue(this::attempt, isQueued));
+        Threads.scheduleUnless(abort, pause, this::enqueueAttempt);
     }
 
     /** The wrapper makes the future and its dependent stages report the same exception type. */
@@ -578,6 +721,9 @@ final class Call {
             abort.complete(null);
             executor.execute(() -> {
                 try {
+                    if (shareable != null) {
+                        groups.calls.decrementAndGet();
+                    }
                     complete.run();
                 } finally {
                     if (isQueued) {

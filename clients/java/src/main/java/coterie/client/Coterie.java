@@ -98,6 +98,7 @@ public final class Coterie implements AutoCloseable {
         private boolean probesBeforeWrites;
         private boolean acceptsOlderNodes;
         private boolean isPlain;
+        private RequestGroups.Policy sharing = RequestGroups.Policy.WHEN_BUSY;
         private Direct direct = Direct.IF_A_URL_IS_ANNOUNCED;
         private @Nullable String region;
         private OtherRegions otherRegions = OtherRegions.NEVER;
@@ -158,7 +159,7 @@ public final class Coterie implements AutoCloseable {
         /**
          * Sets how many requests are in flight at most, each with a connection and a thread.
          * Further requests wait in a queue. The default is 64. Lock renewals and requests that wait
-         * at a node do not count.
+         * at a node do not count, and a {@linkplain #shareRequests shared request} counts once.
          */
         public Builder maxConnections(int count) {
             if (count < 1) {
@@ -166,6 +167,22 @@ public final class Coterie implements AutoCloseable {
                         "maxConnections is " + count + ", but must be at least 1");
             }
             maxConnections = count;
+            return this;
+        }
+
+        /**
+         * Sets whether concurrent gets, puts and deletes of ordinary keys share HTTP requests. By
+         * default they do, once more than four are in flight. Each keeps its own options, timeout
+         * and result, and waits for others for at most a millisecond.
+         */
+        public Builder shareRequests(boolean isEnabled) {
+            sharing = isEnabled ? RequestGroups.Policy.WHEN_BUSY : RequestGroups.Policy.NEVER;
+            return this;
+        }
+
+        /** For tests. */
+        Builder shareAlways() {
+            sharing = RequestGroups.Policy.ALWAYS;
             return this;
         }
 
@@ -191,7 +208,7 @@ public final class Coterie implements AutoCloseable {
         /**
          * Accepts responses that look like those of 0.10.0, which do not name their cluster. Tools
          * need that during a rolling upgrade. Another program at one of the URLs may then pass for
-         * a node.
+         * a node. Such nodes cannot {@linkplain #shareRequests share requests}, so that is off.
          */
         public Builder acceptOlderNodes() {
             acceptsOlderNodes = true;
@@ -264,7 +281,13 @@ public final class Coterie implements AutoCloseable {
                             HttpClients.acquire(tls, urls), maxConnections, acceptsOlderNodes);
             ViewOptions options = new ViewOptions(headers, timeout, Resends.DEFAULT, false);
             return new Coterie(
-                    new RequestDispatcher(urls, transport, routing, attempts, probesBeforeWrites),
+                    new RequestDispatcher(
+                            urls,
+                            transport,
+                            routing,
+                            acceptsOlderNodes ? RequestGroups.Policy.NEVER : sharing,
+                            attempts,
+                            probesBeforeWrites),
                     options,
                     options,
                     OnceRecords.DEFAULT,

@@ -22,6 +22,9 @@ final class Endpoint {
     /** After this long, the requests that it holds are also sent to other nodes. */
     private static final Duration FROZEN_AFTER = Duration.ofSeconds(1);
 
+    /** How long requests are sent alone after a multiplexed one was refused. */
+    private static final Duration PAUSE_OF_SHARING = Duration.ofMinutes(1);
+
     final String url;
     final AtomicInteger inFlight = new AtomicInteger();
 
@@ -39,6 +42,7 @@ final class Endpoint {
     private volatile @Nullable Long respondedAtNanos;
     private volatile @Nullable Long silentSinceNanos;
     private volatile @Nullable Long probedAtNanos;
+    private volatile @Nullable Long refusedSharingAtNanos;
     private CompletableFuture<Void> probe = CompletableFuture.completedFuture(null);
 
     /**
@@ -175,11 +179,19 @@ final class Endpoint {
         failedAtNanos = System.nanoTime();
     }
 
+    void onSharingRefused() {
+        refusedSharingAtNanos = System.nanoTime();
+    }
+
+    boolean acceptsSharing() {
+        return !isWithin(refusedSharingAtNanos, PAUSE_OF_SHARING);
+    }
+
     /**
      * Begins an exchange without blocking. Cancelling the result ends it.
      *
      * @param builder has the method, the headers and this body
-     * @param isStreamed whether the headers complete the exchange; only for a given URL
+     * @param isStreamed whether the headers of a successful response complete the exchange
      */
     CompletableFuture<HttpResponse<InputStream>> send(
             HttpRequest.Builder builder, String target, RevocableBody body, boolean isStreamed)
@@ -190,7 +202,8 @@ final class Endpoint {
             return transport.members.send(
                     new MemberConnections.Destination(base, cluster),
                     () -> address(builder, target),
-                    body);
+                    body,
+                    isStreamed);
         }
         return lookups == null
                 ? HttpClients.send(transport.http, address(builder, target), isStreamed)

@@ -8,13 +8,15 @@ import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One HTTP request and its response. The thread that waits for it also enforces its timeouts, so it
- * needs no timer. The JDK's own timeout would not cover the body.
+ * needs no timer. The JDK's own timeout would not cover the body. An attempt without a thread polls
+ * {@linkplain #whenDue when that is due}.
  */
 final class Exchange {
 
@@ -23,6 +25,7 @@ final class Exchange {
     private final long timeoutNanos;
     private final long connectTimeoutNanos;
     private final CompletableFuture<HttpResponse<InputStream>> response;
+    private final CompletableFuture<Void> abort;
     private final CompletableFuture<?> ended;
 
     /**
@@ -40,6 +43,7 @@ final class Exchange {
         this.body = body;
         this.timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
         this.connectTimeoutNanos = TimeUnit.NANOSECONDS.convert(connectTimeout);
+        this.abort = abort;
         this.ended = CompletableFuture.anyOf(abort, response);
     }
 
@@ -55,24 +59,19 @@ final class Exchange {
     /** Like {@link #await}, but returns null if the exchange is still in flight after this time. */
     @Nullable HttpResponse<InputStream> poll(Duration time)
             throws IOException, TimeoutException, InterruptedException {
-        long elapsedNanos = System.nanoTime() - startNanos;
-        long limitNanos =
-                elapsedNanos < connectTimeoutNanos
-                        ? Math.min(connectTimeoutNanos, timeoutNanos)
-                        : timeoutNanos;
         try {
-            ended.get(Math.min(time.toNanos(), limitNanos - elapsedNanos), TimeUnit.NANOSECONDS);
+            ended.get(waitNanos(time), TimeUnit.NANOSECONDS);
             if (response.isDone()) {
                 return response.get();
             }
         } catch (TimeoutException stillInFlight) {
-            elapsedNanos = System.nanoTime() - startNanos;
+            long elapsedNanos = elapsedNanos();
             if (elapsedNanos < timeoutNanos
                     && (elapsedNanos < connectTimeoutNanos || !body.tryRevoke())) {
                 return null;
             }
         } catch (InterruptedException e) {
-            cancel();
+            cancel(response);
             throw e;
         } catch (ExecutionException | CancellationException e) {
             throw e.getCause() instanceof IOException failure
@@ -80,17 +79,53 @@ final class Exchange {
                     : new IOException(e.getMessage(), e);
         }
         boolean wasNotSent = body.tryRevoke();
-        cancel();
+        cancel(response);
         if (wasNotSent) {
             throw new HttpConnectTimeoutException("the request was not sent in time");
         }
         throw new TimeoutException();
     }
 
+    private long waitNanos(Duration time) {
+        long elapsedNanos = elapsedNanos();
+        long limitNanos =
+                elapsedNanos < connectTimeoutNanos
+                        ? Math.min(connectTimeoutNanos, timeoutNanos)
+                        : timeoutNanos;
+        return Math.min(TimeUnit.NANOSECONDS.convert(time), limitNanos - elapsedNanos);
+    }
+
+    /** Runs a task when a {@link #poll} for this time would return. The task must not block. */
+    void whenDue(Duration time, Runnable task) {
+        CompletableFuture<Void> due = new CompletableFuture<>();
+        Duration wait = Duration.ofNanos(waitNanos(time)).plusMillis(1);
+        Future<?> timer = Threads.schedule(wait, () -> due.complete(null));
+        var _ =
+                CompletableFuture.anyOf(ended, due)
+                        .whenComplete((_, _) -> {
+                            timer.cancel(false);
+                            task.run();
+                        });
+    }
+
+    long elapsedNanos() {
+        return System.nanoTime() - startNanos;
+    }
+
+    /** Ends the exchange like a timeout. */
+    void abort() {
+        abort.complete(null);
+    }
+
+    /** See {@link RevocableBody#tryRevoke}. */
+    boolean tryRevoke() {
+        return body.tryRevoke();
+    }
+
     /** Also frees the connection of a streamed response that has just begun. */
     @SuppressWarnings(
             "Interruption") // the JDK interrupts nothing, but ends the exchange only if true
-    private void cancel() {
+    static void cancel(CompletableFuture<HttpResponse<InputStream>> response) {
         response.cancel(true);
         var _ = response.thenAccept(late -> Response.closeUnchecked(late.body()));
     }

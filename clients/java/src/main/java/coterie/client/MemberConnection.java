@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -70,7 +71,7 @@ final class MemberConnection {
         if (!head.headers().allValues(ClusterHeader.NAME).equals(List.of(cluster))) {
             throw new ForeignResponseException("it does not name the cluster " + cluster);
         }
-        readBody(head);
+        var _ = new Body(head, "GET", true, () -> {}).readAllBytes();
         if (!channel.isOpen()) {
             throw new EOFException();
         }
@@ -88,7 +89,14 @@ final class MemberConnection {
         return socket;
     }
 
-    HttpResponse<InputStream> exchange(HttpRequest request, byte[] body) throws IOException {
+    /**
+     * @param isStreamed whether to return a successful response before its body has arrived
+     * @param onEnd runs once, when the body has been read or closed. The connection is then closed,
+     *     or free for the next request
+     */
+    HttpResponse<InputStream> exchange(
+            HttpRequest request, byte[] body, boolean isStreamed, Runnable onEnd)
+            throws IOException {
         boolean isUploaded = true;
         try {
             write(request, body);
@@ -97,13 +105,11 @@ final class MemberConnection {
             isUploaded = false;
         }
         Head head = readHead();
-        byte[] content = request.method().equals("HEAD") ? noBody(head) : readBody(head);
-        if (!isUploaded) {
-            close();
+        InputStream content = new Body(head, request.method(), isUploaded, onEnd);
+        if (!isStreamed || head.status() >= 400) {
+            content = new ByteArrayInputStream(content.readAllBytes());
         }
-        usedAtNanos = System.nanoTime();
-        return new ReceivedResponse(
-                request, head.status(), head.headers(), new ByteArrayInputStream(content));
+        return new ReceivedResponse(request, head.status(), head.headers(), content);
     }
 
     private void write(HttpRequest request, byte[] body) throws IOException {
@@ -154,54 +160,88 @@ final class MemberConnection {
         return HttpHeaders.of(headers, (_, _) -> true);
     }
 
-    private byte[] noBody(Head head) {
-        closeIfAnnounced(head);
-        return new byte[0];
-    }
+    /** A response's body. A node gives every body a length, or sends it in chunks. */
+    private final class Body extends InputStream {
+        private final boolean keepsConnection;
+        private final Runnable onEnd;
+        private final AtomicBoolean hasEnded = new AtomicBoolean();
+        private boolean hasMoreChunks;
+        private boolean isInChunk;
+        private int bytesLeft;
 
-    /** A node gives every body a length, or sends it in chunks. */
-    private byte[] readBody(Head head) throws IOException {
-        if (head.status() == 204 || head.status() == 304) {
-            return noBody(head);
-        }
-        HttpHeaders headers = head.headers();
-        byte[] body =
-                headers.firstValue("Transfer-Encoding").isPresent()
-                        ? readChunks()
-                        : readFully(
-                                parseNumber(headers.firstValue("Content-Length").orElse(""), 10));
-        closeIfAnnounced(head);
-        return body;
-    }
-
-    private void closeIfAnnounced(Head head) {
-        if (head.headers().firstValue("Connection").orElse("").equalsIgnoreCase("close")) {
-            close();
-        }
-    }
-
-    private byte[] readChunks() throws IOException {
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        while (true) {
-            headerBytesLeft = MAX_HEADER_BYTES;
-            int size = parseNumber(readLine().split(";", 2)[0], 16);
-            if (size == 0) {
-                readHeaders();
-                return body.toByteArray();
+        Body(Head head, String method, boolean isUploaded, Runnable onEnd) throws IOException {
+            HttpHeaders headers = head.headers();
+            this.onEnd = onEnd;
+            keepsConnection =
+                    isUploaded
+                            && !headers.firstValue("Connection")
+                                    .orElse("")
+                                    .equalsIgnoreCase("close");
+            if (!method.equals("HEAD") && head.status() != 204 && head.status() != 304) {
+                hasMoreChunks = headers.firstValue("Transfer-Encoding").isPresent();
+                String length = headers.firstValue("Content-Length").orElse("");
+                bytesLeft = hasMoreChunks ? 0 : parseNumber(length, 10);
             }
-            body.writeBytes(readFully(size));
-            if (!readLine().isEmpty()) {
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        }
+
+        @Override
+        public int read(byte[] bytes, int from, int length) throws IOException {
+            if (bytesLeft == 0 && hasMoreChunks) {
+                beginChunk();
+            }
+            if (bytesLeft == 0) {
+                end(keepsConnection);
+                return -1;
+            }
+            int count = in.read(bytes, from, Math.min(length, bytesLeft));
+            if (count < 0) {
+                throw new EOFException();
+            }
+            bytesLeft -= count;
+            return count;
+        }
+
+        /** Avoids the default's buffer if the length is known. */
+        @Override
+        public byte[] readAllBytes() throws IOException {
+            byte[] all = hasMoreChunks ? super.readAllBytes() : readNBytes(bytesLeft);
+            end(keepsConnection);
+            return all;
+        }
+
+        private void beginChunk() throws IOException {
+            headerBytesLeft = MAX_HEADER_BYTES;
+            if (isInChunk && !readLine().isEmpty()) {
                 throw new ProtocolException("a chunk exceeds its size");
             }
+            isInChunk = true;
+            bytesLeft = parseNumber(readLine().split(";", 2)[0], 16);
+            if (bytesLeft == 0) {
+                readHeaders();
+                hasMoreChunks = false;
+            }
         }
-    }
 
-    private byte[] readFully(int length) throws IOException {
-        byte[] bytes = in.readNBytes(length);
-        if (bytes.length < length) {
-            throw new EOFException();
+        @Override
+        public void close() {
+            end(false);
         }
-        return bytes;
+
+        private void end(boolean isReusable) {
+            if (!hasEnded.getAndSet(true)) {
+                if (!isReusable) {
+                    MemberConnection.this.close();
+                }
+                usedAtNanos = System.nanoTime();
+                onEnd.run();
+            }
+        }
     }
 
     private String readLine() throws IOException {
@@ -228,6 +268,10 @@ final class MemberConnection {
             // Reported below.
         }
         throw new ProtocolException("'" + text + "' is not a status or a length");
+    }
+
+    boolean isOpen() {
+        return channel.isOpen();
     }
 
     long usedAtNanos() {

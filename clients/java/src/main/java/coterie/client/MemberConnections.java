@@ -41,9 +41,15 @@ final class MemberConnections {
     /**
      * Runs an exchange on another thread, so that neither a name lookup nor a frozen node blocks
      * this one. Cancelling the result closes its connection.
+     *
+     * @param isStreamed whether the headers of a successful response complete the result. The
+     *     caller must then close the body
      */
     CompletableFuture<HttpResponse<InputStream>> send(
-            Destination destination, Callable<HttpRequest> request, RevocableBody body) {
+            Destination destination,
+            Callable<HttpRequest> request,
+            RevocableBody body,
+            boolean isStreamed) {
         CompletableFuture<HttpResponse<InputStream>> result = new CompletableFuture<>();
         AtomicReference<@Nullable MemberConnection> inUse = new AtomicReference<>();
         Threads.REQUESTS.execute(() -> {
@@ -59,18 +65,25 @@ final class MemberConnections {
                 if (confirmed == null) {
                     connection.open(built.uri(), tls, destination.cluster());
                 }
-                HttpResponse<InputStream> response =
-                        connection.exchange(built, body.beginTransmission());
-                if (inUse.getAndSet(null) != null) {
-                    putBack(destination, connection);
-                }
-                result.complete(response);
+                Runnable onEnd =
+                        () -> {
+                            if (inUse.getAndSet(null) != null && connection.isOpen()) {
+                                putBack(destination, connection);
+                            }
+                        };
+                result.complete(
+                        connection.exchange(built, body.beginTransmission(), isStreamed, onEnd));
             } catch (Exception | Error e) {
                 closeIfHeld(inUse);
                 result.completeExceptionally(e);
             }
         });
-        var _ = result.whenComplete((_, _) -> closeIfHeld(inUse));
+        var _ =
+                result.whenComplete((_, failure) -> {
+                    if (failure != null) {
+                        closeIfHeld(inUse);
+                    }
+                });
         return result;
     }
 

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -136,8 +137,14 @@ final class NodeSelector {
      *
      * @param tried the node of each earlier attempt
      * @param isRepeatable whether another node can take over from one that has the request
+     * @param isPreferred decides among nodes that are equally good
      */
-    @Nullable Endpoint choose(String target, int turn, List<Endpoint> tried, boolean isRepeatable) {
+    @Nullable Endpoint choose(
+            String target,
+            int turn,
+            List<Endpoint> tried,
+            boolean isRepeatable,
+            Predicate<Endpoint> isPreferred) {
         probeAvoidedNodes();
         if (usesRegions() && routing.region() == null && firstUsed.get() == null) {
             for (Endpoint seed : seeds) {
@@ -186,13 +193,26 @@ final class NodeSelector {
                 best.add(node);
             }
         }
+        return best.isEmpty() ? null : breakTie(best, replicas, turn, isPreferred);
+    }
+
+    private static Endpoint breakTie(
+            List<Endpoint> best,
+            List<Endpoint> replicas,
+            int turn,
+            Predicate<Endpoint> isPreferred) {
+        for (Endpoint node : best) {
+            if ((replicas.isEmpty() || replicas.contains(node)) && isPreferred.test(node)) {
+                return node;
+            }
+        }
         // The first replica is a primary for every N, and the proposer of a strong key.
         for (Endpoint replica : replicas) {
             if (best.contains(replica)) {
                 return replica;
             }
         }
-        return best.isEmpty() ? null : best.get(Math.floorMod(turn, best.size()));
+        return best.get(Math.floorMod(turn, best.size()));
     }
 
     /**

@@ -25,7 +25,12 @@ final class RequestDispatcher {
         /** The write is resent with an attempt tag, and the node decides whether that is safe. */
         TAGGED,
         /** The request bypasses the connection limit, because it is a long poll or is urgent. */
-        UNQUEUED
+        UNQUEUED,
+        /**
+         * The request gets, puts or deletes an ordinary key, and its caller needs only the headers
+         * that a multiplexed response has.
+         */
+        SHAREABLE
     }
 
     private static final Pattern URL =
@@ -35,6 +40,7 @@ final class RequestDispatcher {
 
     final Transport transport;
     final NodeSelector nodes;
+    final RequestGroups groups;
     final HedgeBudget hedges = new HedgeBudget();
 
     /** How many attempts of a write begin with a probe. It is of no use for the last node. */
@@ -48,11 +54,13 @@ final class RequestDispatcher {
             List<String> urls,
             Transport transport,
             Routing routing,
+            RequestGroups.Policy sharing,
             int maxAttempts,
             boolean probesBeforeWrites) {
         checkUrls(urls);
         this.transport = transport;
         this.nodes = new NodeSelector(urls, transport, routing);
+        this.groups = new RequestGroups(transport, sharing);
         this.maxAttempts = maxAttempts;
         this.probesBeforeWrites = probesBeforeWrites;
         int choices = routing.isDirect() ? maxAttempts : Math.min(maxAttempts, urls.size());
@@ -85,6 +93,7 @@ final class RequestDispatcher {
                 Stream.of(addresses).map(nodes.scheme()::concat).toList(),
                 transport,
                 nodes.routing().forNamedMembers(),
+                groups.policy,
                 maxAttempts,
                 probesBeforeWrites);
     }

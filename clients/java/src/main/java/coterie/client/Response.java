@@ -46,7 +46,11 @@ public final class Response {
 
     /** The first value of a header, or null. */
     public @Nullable String header(String name) {
-        return httpResponse.headers().firstValue(name).orElse(null);
+        String own =
+                httpResponse instanceof ReceivedResponse received
+                        ? received.entryHeaders().get(name)
+                        : null;
+        return own != null ? own : httpResponse.headers().firstValue(name).orElse(null);
     }
 
     /** The whole body. For a response of {@link Coterie#open}, this blocks until it has arrived. */

@@ -6,6 +6,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Flow;
+import java.util.function.Supplier;
 
 /**
  * The body of one attempt, which knows whether its request was sent. The JDK does not report that,
@@ -17,13 +18,21 @@ final class RevocableBody implements BodyPublisher {
     /** The JDK copies an array all at once, and allocates 32 kB or more for a stream. */
     private static final int MAX_COPIED_BYTES = 64 * 1024;
 
-    private final byte[] bytes;
+    private final Supplier<byte[]> source;
     private final boolean isRead;
+    private volatile byte[] bytes = {};
     private boolean mayBeSent;
     private boolean isRevoked;
 
     RevocableBody(byte[] bytes, boolean isRead) {
-        this.bytes = bytes;
+        this(() -> bytes, isRead);
+    }
+
+    /**
+     * @param source is called when a transmission begins
+     */
+    RevocableBody(Supplier<byte[]> source, boolean isRead) {
+        this.source = source;
         this.isRead = isRead;
     }
 
@@ -39,11 +48,24 @@ final class RevocableBody implements BodyPublisher {
      * jdk.httpclient.enableAllMethodRetry}.
      */
     synchronized byte[] beginTransmission() {
-        if (isRevoked || (mayBeSent && !isRead)) {
+        if (!tryBeginTransmission()) {
             throw new CancellationException("the attempt has ended");
         }
-        mayBeSent = true;
         return bytes;
+    }
+
+    synchronized boolean tryBeginTransmission() {
+        if (isRevoked || (mayBeSent && !isRead)) {
+            return false;
+        }
+        mayBeSent = true;
+        bytes = source.get();
+        return true;
+    }
+
+    /** Counts the request as unsent again, because a response has shown that it had no effect. */
+    synchronized void onRefusal() {
+        mayBeSent = false;
     }
 
     @Override

@@ -1,6 +1,8 @@
 package coterie.client;
 
 import java.net.http.HttpClient;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
@@ -15,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the number of HTTP exchanges, and thereby of connections. Each runs on a thread that waits
- * for it: that of a blocking caller if a connection is free, and otherwise one of a pool.
+ * for it: that of a blocking caller if a connection is free, and otherwise one of a pool. The calls
+ * that share a request have one exchange.
  */
 final class Transport {
 
@@ -41,12 +44,21 @@ final class Transport {
     private int usedConnections;
     private int withdrawals;
 
+    /**
+     * How a queued task can join another exchange.
+     *
+     * @param kind equal for the tasks that can share a request
+     * @param tryJoin must {@linkplain Queued#withdraw withdraw} the task before it joins
+     */
+    record Joining(Object kind, Runnable tryJoin) {}
+
     /** A task that waits for its thread. */
     final class Queued implements Runnable, Comparable<Queued> {
         private final long position;
         private final AtomicReference<@Nullable Runnable> task;
 
         private volatile boolean needsConnection;
+        private volatile @Nullable Joining joining;
 
         private Queued(long position, Runnable task) {
             this.position = position;
@@ -66,11 +78,16 @@ final class Transport {
             return needsConnection;
         }
 
+        void setJoining(Joining how) {
+            joining = how;
+        }
+
         /** Returns false if the task has started. Otherwise it never will. */
         boolean withdraw() {
             if (task.getAndSet(null) == null) {
                 return false;
             }
+            joining = null;
             onWithdrawal();
             return true;
         }
@@ -102,6 +119,10 @@ final class Transport {
         return queue.size();
     }
 
+    synchronized boolean hasFreeConnection() {
+        return usedConnections < maxConnections;
+    }
+
     int maxConnections() {
         return maxConnections;
     }
@@ -127,6 +148,47 @@ final class Transport {
         return position;
     }
 
+    /** Records that a request has had its turn. */
+    void onServed(long position) {
+        servedPosition.accumulateAndGet(position, Math::max);
+    }
+
+    /** Lets the tasks of one kind at the head of the queue try to join another exchange. */
+    void invite(Object kind, int maxTasks) {
+        joiningAtHead(kind, maxTasks).forEach(joining -> joining.tryJoin().run());
+    }
+
+    private synchronized List<Joining> joiningAtHead(Object kind, int maxTasks) {
+        List<Queued> head = new ArrayList<>();
+        List<Joining> found = new ArrayList<>();
+        while (found.size() < maxTasks && !queue.isEmpty()) {
+            Queued next = queue.remove();
+            if (next.task.get() != null) {
+                head.add(next);
+                Joining joining = next.joining;
+                if (joining == null || !joining.kind().equals(kind)) {
+                    break;
+                }
+                found.add(joining);
+            }
+        }
+        queue.addAll(head);
+        return found;
+    }
+
+    /**
+     * Gives the next connection to a task for requests that have already had their turn. A closed
+     * transport accepts it while it still has an exchange.
+     *
+     * @throws RejectedExecutionException if the connections are closed
+     */
+    void executeFirst(Runnable task) {
+        Queued queued = new Queued(0, task);
+        if (acquireOrEnqueue(queued, true)) {
+            startWorker(queued);
+        }
+    }
+
     /**
      * Runs a task that makes one exchange at a time, and throws nothing.
      *
@@ -140,7 +202,7 @@ final class Transport {
         Queued queued = new Queued(position, task);
         if (!isQueued) {
             Threads.REQUESTS.execute(queued);
-        } else if (acquireOrEnqueue(queued)) {
+        } else if (acquireOrEnqueue(queued, false)) {
             startWorker(queued);
         }
         return queued;
@@ -148,7 +210,7 @@ final class Transport {
 
     /** Runs such a task on this thread, or returns false if no connection is free. */
     boolean tryRun(Runnable task, long position) {
-        if (!tryAcquire(position)) {
+        if (!tryAcquireIfOpen(position)) {
             return false;
         }
         try {
@@ -162,17 +224,21 @@ final class Transport {
         return true;
     }
 
+    private synchronized boolean tryAcquireIfOpen(long position) {
+        return !isClosed && tryAcquire(position);
+    }
+
     private synchronized boolean tryAcquire(long position) {
-        if (isClosed || usedConnections == maxConnections) {
+        if (usedConnections == maxConnections) {
             return false;
         }
         usedConnections++;
-        servedPosition.accumulateAndGet(position, Math::max);
+        onServed(position);
         return true;
     }
 
-    private synchronized boolean acquireOrEnqueue(Queued queued) {
-        if (isClosed) {
+    private synchronized boolean acquireOrEnqueue(Queued queued, boolean wasAccepted) {
+        if (isClosed && (!wasAccepted || usedConnections == 0)) {
             throw new RejectedExecutionException();
         }
         if (tryAcquire(queued.position)) {
@@ -187,7 +253,7 @@ final class Transport {
     private synchronized @Nullable Queued takeOrRelease() {
         Queued next = queue.poll();
         if (next != null) {
-            servedPosition.accumulateAndGet(next.position, Math::max);
+            onServed(next.position);
         } else if (--usedConnections == 0 && isClosed) {
             closeConnections();
         }

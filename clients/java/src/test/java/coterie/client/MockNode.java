@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Predicate;
 
 /** A node that records its requests, and holds or drops those that a test selects. */
@@ -44,11 +46,13 @@ final class MockNode implements AutoCloseable {
     /** The next responses about keys, batches, feeds and locks: "drop", "hold" or "STATUS BODY". */
     private final Queue<String> script = new ConcurrentLinkedQueue<>();
 
+    volatile BlockingQueue<SharedRequest> shared = new LinkedBlockingQueue<>();
     volatile int status = 200;
     volatile Predicate<String> holds = line -> false;
     volatile Predicate<String> drops = line -> false;
 
     private final ExecutorService handlers = Executors.newCachedThreadPool();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final HttpServer server;
 
     MockNode() throws IOException {
@@ -117,7 +121,13 @@ final class MockNode implements AutoCloseable {
         try (exchange) {
             String path = exchange.getRequestURI().getPath();
             String line = exchange.getRequestMethod() + " " + path;
-            exchange.getRequestBody().readAllBytes();
+            byte[] body = exchange.getRequestBody().readAllBytes();
+            String type = exchange.getRequestHeaders().getFirst("Content-Type");
+            if (SharedExchange.CONTENT_TYPE.equals(type)) {
+                add(new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders()));
+                serveShared(new SharedRequest(exchange, body));
+                return;
+            }
             String scripted = path.matches("/(health|v1/buckets)/.*") ? null : script.poll();
             boolean isHeld = holds.test(line) || "hold".equals(scripted);
             add(new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders()));
@@ -135,6 +145,12 @@ final class MockNode implements AutoCloseable {
         }
     }
 
+    private void serveShared(SharedRequest request) {
+        headers.forEach(request.exchange.getResponseHeaders()::set);
+        shared.add(request);
+        CompletableFuture.anyOf(request.ended, closed).join();
+    }
+
     private void respond(HttpExchange exchange, int code, String document) throws IOException {
         byte[] body = document.replace('\'', '"').getBytes(UTF_8);
         headers.forEach(exchange.getResponseHeaders()::set);
@@ -145,6 +161,7 @@ final class MockNode implements AutoCloseable {
     @Override
     public void close() {
         resumed.complete(null);
+        closed.complete(null);
         server.stop(0);
         handlers.shutdown();
     }

@@ -102,6 +102,9 @@ final class JavaLawDriver implements LawDriver {
             // Further attempts would only wait for the same timeout.
             builder.attempts(1);
         }
+        if (order.shares()) {
+            shareAlways(builder);
+        }
         try (Coterie client = builder.build()) {
             JavaLawCall call = new JavaLawCall(client, order, blocks, used);
             Object result = call.run();
@@ -116,6 +119,17 @@ final class JavaLawDriver implements LawDriver {
             return new Result(null, e.code(), null, 0);
         } catch (RuntimeException e) {
             return new Result(null, e.getClass().getSimpleName() + ": " + e.getMessage(), null, 0);
+        }
+    }
+
+    /** Applications have no use for this setting, so it is not public. */
+    private static void shareAlways(Coterie.Builder builder) {
+        try {
+            Method method = Coterie.Builder.class.getDeclaredMethod("shareAlways");
+            method.setAccessible(true);
+            method.invoke(builder);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("shareAlways", e);
         }
     }
 
