@@ -13,10 +13,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 
 /** The Java program of {@link ClientsExperiment}. */
 final class JavaClientLoad {
@@ -57,7 +57,11 @@ final class JavaClientLoad {
         measure("bare get", count, 1, () -> JSON.readTree(send(HttpRequest.newBuilder(uri))));
         measure("get", count, 1, () -> bucket.get("key").value());
         measure("each get of a batch", count / 10, 100, this::batch);
-        measure("each get of 64 callers", 1, CALLERS * (count / 8), () -> getConcurrently(count / 8));
+        measure(
+                "each get of 64 callers",
+                1,
+                CALLERS * (count / 8),
+                () -> getConcurrently(count / 8));
     }
 
     private Object getConcurrently(int callsEach) {

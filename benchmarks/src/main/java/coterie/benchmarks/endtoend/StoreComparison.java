@@ -50,7 +50,10 @@ final class StoreComparison {
 
     /** Loads the keys into each store, and warms it up. */
     StoreComparison(
-            Testbed testbed, SystemUnderTest coterieNodes, SystemUnderTest javaClient, Map<String, SystemUnderTest> otherStores)
+            Testbed testbed,
+            SystemUnderTest coterieNodes,
+            SystemUnderTest javaClient,
+            Map<String, SystemUnderTest> otherStores)
             throws IOException, InterruptedException {
         this.testbed = testbed;
         coterieCase = newCase(COTERIE_LABEL, coterieNodes, BUCKET).preload();

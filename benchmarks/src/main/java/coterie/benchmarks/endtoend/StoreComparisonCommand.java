@@ -7,10 +7,10 @@ import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.peers.JavaClientDriver;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.peers.Etcd;
 import coterie.benchmarks.peers.ExternalStore;
+import coterie.benchmarks.peers.JavaClientDriver;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -150,7 +150,8 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
                     StoreComparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
             List<Endpoint> nodes = cluster.allNodes().endpoints();
             SystemUnderTest javaClient =
-                    cluster.through(new JavaClientDriver(nodes, StoreComparison.CLIENT_BUCKET), nodes);
+                    cluster.through(
+                            new JavaClientDriver(nodes, StoreComparison.CLIENT_BUCKET), nodes);
             StoreComparison comparison =
                     new StoreComparison(testbed, cluster.allNodes(), javaClient, otherStores);
             return comparison.compareWithOtherStores(parts, requestsPerSecond);

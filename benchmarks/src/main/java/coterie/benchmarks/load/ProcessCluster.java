@@ -229,7 +229,7 @@ public final class ProcessCluster implements AutoCloseable {
         return new SystemUnderTest(endpoints, new Routing.PerClient(endpoints.size()), cpuTime());
     }
 
-    /** Returns the nodes of another store. The driver is closed with this cluster. */
+    /** Returns the nodes behind a driver, which is closed with this cluster. */
     public SystemUnderTest through(StoreDriver driver, List<Endpoint> nodes) {
         drivers.add(driver);
         return new SystemUnderTest(nodes, new Routing.PerClient(nodes.size()), cpuTime(), driver);

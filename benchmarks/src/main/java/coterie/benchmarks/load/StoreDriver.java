@@ -3,8 +3,8 @@ package coterie.benchmarks.load;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reads and writes the keys of a store through its own Java driver.
- * Thread-safe. No method waits for the store, and a failed request completes exceptionally.
+ * Reads and writes the keys of a store through its own Java driver. Thread-safe. No method waits
+ * for the store, and a failed request completes exceptionally.
  */
 public interface StoreDriver extends AutoCloseable {
     /** The length that a read returns for a key without a value. */

@@ -24,13 +24,14 @@ public final class JavaClientDriver implements StoreDriver {
 
     public JavaClientDriver(List<Endpoint> nodes, String bucketName) {
         coterie = Coterie.of(nodes.stream().map(node -> "http://" + node).toArray(String[]::new));
-        bucket = coterie.bucket(bucketName, Codec.bytes(), (first, _) -> first);
+        bucket = coterie.bucket(bucketName, Codec.BYTES, (first, _) -> first);
     }
 
     @Override
     public CompletionStage<Integer> read(int node, byte[] key) {
         return bucket.get(new String(key, US_ASCII))
-                .thenApply(read -> remember(read).value().map(value -> value.length).orElse(ABSENT));
+                .thenApply(
+                        read -> remember(read).value().map(value -> value.length).orElse(ABSENT));
     }
 
     @Override

@@ -57,9 +57,11 @@ public final class PrepareCommand implements Subcommand {
             }
         }
         // Without direct routing, the nodes also forward requests.
-        try (Coterie coterie =
-                Coterie.builder(urls.toArray(String[]::new)).directRouting(false).build()) {
-            TrainingLoad.run(coterie.blocking(), Duration.ofSeconds(seconds));
+        Coterie.Builder builder = Coterie.builder(urls.toArray(String[]::new)).directRouting(false);
+        try (Coterie sharing = builder.build();
+                Coterie plain = builder.shareRequests(false).build()) {
+            TrainingLoad.run(
+                    List.of(sharing.blocking(), plain.blocking()), Duration.ofSeconds(seconds));
         }
         return 0;
     }

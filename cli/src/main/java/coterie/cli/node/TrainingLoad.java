@@ -9,6 +9,7 @@ import coterie.client.Codec;
 import coterie.client.CoterieException;
 import coterie.client.Versioned;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -33,11 +34,13 @@ final class TrainingLoad {
         this.random = new SplittableRandom(seed);
     }
 
-    static void run(BlockingCoterie coterie, Duration duration) throws InterruptedException {
+    /** Divides the threads among the clients. */
+    static void run(List<BlockingCoterie> clients, Duration duration) throws InterruptedException {
         long endNanos = System.nanoTime() + duration.toNanos();
         for (Thread thread :
                 IntStream.range(0, THREADS)
-                        .mapToObj(seed -> new TrainingLoad(coterie, seed))
+                        .mapToObj(
+                                seed -> new TrainingLoad(clients.get(seed % clients.size()), seed))
                         .map(load -> Thread.ofPlatform().start(() -> load.runUntil(endNanos)))
                         .toList()) {
             thread.join();
