@@ -237,13 +237,19 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource("2000, new")
+    @CsvSource({"2000, new", "2000, k"})
     void writesAndTheirFlushLoadTheirPagesTogether(int keys, String prefix) {
         load(keys, 1_000);
+        int writes = keys / 20;
 
         ColdDisk disk = evict();
-        write(keys / 20, i -> LmdbTestStore.key(prefix + i), 1_000);
-        assertLoadsTogether(disk, 32);
+        write(writes, i -> LmdbTestStore.key(prefix + i), 1_000);
+        if (prefix.equals("new")) {
+            assertThat(disk.pagesRead()).as("only blocks of checksums").isLessThan(writes / 4);
+            assertThat(disk.waits()).isLessThan(WAITS_TO_START);
+        } else {
+            assertLoadsTogether(disk, 32);
+        }
 
         disk = evict();
         flush();
