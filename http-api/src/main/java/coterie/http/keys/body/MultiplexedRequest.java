@@ -13,8 +13,10 @@ import coterie.storage.version.Content;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,7 +69,7 @@ public final class MultiplexedRequest {
     }
 
     private final int index;
-    private final @Nullable String[] fields = new String[Field.ALL.size()];
+    private final Map<Field, String> fields = new EnumMap<>(Field.class);
     private @Nullable String invalidField;
     private int length;
     private byte[] body = NO_BODY;
@@ -136,7 +138,7 @@ public final class MultiplexedRequest {
             } else if (field != null
                     && token == JsonToken.VALUE_STRING
                     && request.field(field) == null) {
-                request.fields[field.ordinal()] = parser.getText();
+                request.fields.put(field, parser.getText());
             } else {
                 request.invalidField = name;
                 parser.skipChildren();
@@ -155,7 +157,7 @@ public final class MultiplexedRequest {
     }
 
     public @Nullable String field(Field field) {
-        return fields[field.ordinal()];
+        return fields.get(field);
     }
 
     /** Returns {@link ApiOperation#OTHER} if the method is invalid. */
