@@ -35,7 +35,7 @@ final class MultiplexedResponse implements Subrequests.Sink<KeyResult> {
     private static final SerializableString CONTENT_TYPE = new SerializedString("content-type");
 
     /** The field of each response header. All these headers are constants. */
-    private static final Map<CharSequence, SerializableString> FIELDS = new ConcurrentHashMap<>();
+    private static final Map<String, SerializableString> FIELDS = new ConcurrentHashMap<>();
 
     private record Entry(int index, KeyResult result, @Nullable Content body) {}
 
@@ -152,7 +152,7 @@ final class MultiplexedResponse implements Subrequests.Sink<KeyResult> {
         json.writeNumber(entry.result().status());
         for (Map.Entry<CharSequence, String> header : entry.result().headers()) {
             json.writeFieldName(
-                    FIELDS.computeIfAbsent(header.getKey(), MultiplexedResponse::field));
+                    FIELDS.computeIfAbsent(header.getKey().toString(), MultiplexedResponse::field));
             json.writeString(header.getValue());
         }
         if (entry.body() != null) {
@@ -164,7 +164,7 @@ final class MultiplexedResponse implements Subrequests.Sink<KeyResult> {
         json.writeEndObject();
     }
 
-    private static SerializableString field(CharSequence header) {
-        return new SerializedString(header.toString().toLowerCase(Locale.ROOT));
+    private static SerializableString field(String header) {
+        return new SerializedString(header.toLowerCase(Locale.ROOT));
     }
 }
