@@ -27,6 +27,7 @@ import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -200,7 +201,7 @@ class MultiplexedBatchTest {
         }
         if (!method.equals("GET") && random.nextBoolean()) {
             headers.put("coterie-overwrite", pick(random, "true", "false", "TRUE", "maybe"));
-            headers.put("coterie-attempt", "%016x.1".formatted(random.nextLong()));
+            headers.put("coterie-attempt", HexFormat.of().toHexDigits(random.nextLong()) + ".1");
         }
         if (!method.equals("PUT")) {
             return new Call(method, path, headers, "");

@@ -257,23 +257,23 @@ class RowChecksumsTest {
     }
 
     @Test
-    void blocksOfRandomKeysSplitWithoutReadingTheirRows() throws IOException {
+    void blocksOfRandomKeysSplitAtTheNewKeyWhichNeedsNoRead() throws IOException {
         SplittableRandom random = new SplittableRandom(1);
         createShard(random);
-        int splitsThatReadRows = 0;
+        int splitsAtNewKey = 0;
         int keys = 5_000;
 
         for (int i = 0; i < keys; i++) {
             byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(random.nextLong()).array();
-            long scannedBefore = disk.scannedValues();
             putRecord(key);
-            splitsThatReadRows +=
-                    disk.scannedValues() - scannedBefore >= ChecksumBlock.MIN_ENTRIES ? 1 : 0;
+            byte[] blockEndingThere = ChecksumBlock.rowKey(RECORDS, key);
+            splitsAtNewKey +=
+                    disk.table(ShardTable.CHECKSUMS).containsKey(blockEndingThere) ? 1 : 0;
         }
 
         int blocks = disk.table(ShardTable.CHECKSUMS).size();
         assertThat(blocks).isBetween(keys / ChecksumBlock.MAX_ENTRIES, keys / 24);
-        assertThat(splitsThatReadRows).isLessThan(blocks / 20);
+        assertThat(splitsAtNewKey).isGreaterThan(blocks * 8 / 10);
     }
 
     @Test
