@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 /**
  * Writes that share one round, one deadline and one message to each replica.
  *
- * <p>Each write is a {@link WriteOperation} with its own local commit. The group only stands in for
+ * <p>Each write is a {@link WriteOperation} with its own local commit. The group only replaces
  * their timers and messages while everything succeeds, and has no rules for failures, hints or ring
  * changes. A write <em>leaves</em> if its commit does anything but store a small record, and all
  * leave if a replica fails. They then continue alone, with the acknowledgements so far.
