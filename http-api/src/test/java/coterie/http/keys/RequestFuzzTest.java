@@ -16,6 +16,7 @@ import coterie.http.keys.body.LockBody;
 import coterie.http.keys.body.MapUpdateBody;
 import coterie.http.keys.body.MediaType;
 import coterie.http.keys.body.MultiKeyBody;
+import coterie.http.keys.body.MultiplexedRequest;
 import coterie.http.keys.body.ObjectDocument;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.KeyPath;
@@ -137,6 +138,16 @@ class RequestFuzzTest {
         fuzzJson(
                 body -> MapUpdateBody.parse(body, "id", "", 1_000),
                 "{'increment':{'n':-1},'add':{'s':['a']},'assign':{'r':[1]},'clear':['f']}");
+        fuzzJson(
+                body -> {
+                    for (MultiplexedRequest request : MultiplexedRequest.parseFrame(body)) {
+                        request.rejectUnusedFields();
+                        assertThat(request.key()).isNotNull();
+                        assertThat(request.content().sizeBytes()).isNotNegative();
+                    }
+                },
+                "[{'method':'GET','path':'/v1/kv/b/%41'},"
+                        + "{'method':'PUT','path':'/v1/kv/b/k','content-type':'a/b','length':2}]\nxy");
         fuzzJson(LockBody::parseToken, "{'token':17}");
         fuzzJson(body -> MemberPatch.of(Json.parseObject(body)), "{'weight':2,'zone':'a'}");
         fuzzJson(

@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 final class LargestRequests {
     private static final int MIB = 1 << 20;
     private static final int KEYS = 16;
+    private static final int MULTIPLEXED_REQUESTS = 64;
     private static final int ITEM_BYTES = 400_000;
     private static final byte[] NO_BODY = {};
     private static final String BINARY = "application/octet-stream";
@@ -67,6 +68,7 @@ final class LargestRequests {
                         """));
         for (int i = 0; i < KEYS; i++) {
             writes.add(request("PUT", path("kv", "b", "value", i), BINARY, value));
+            writes.add(request("PUT", path("kv", "b", "shared", i), BINARY, random(32_000)));
             writes.add(request("PUT", path("strong", "b", "value", i), BINARY, value));
             writes.add(request("PUT", path("kv", "b", "doomed", i), BINARY, value));
             writes.add(request("PUT", path("strong", "b", "doomed", i), BINARY, value));
@@ -245,7 +247,32 @@ final class LargestRequests {
                                 puts.target(),
                                 puts.headers(),
                                 padded(puts.body(), 8 * MIB))),
-                same("gets", gets));
+                same("gets", gets),
+                same("multiplexed-gets", multiplexed("GET", "shared", 0)),
+                same("multiplexed-large-gets", multiplexed("GET", "value", 0)),
+                same("multiplexed-puts", multiplexed("PUT", "written", 3_900)));
+    }
+
+    private Request multiplexed(String method, String name, int valueBytes) {
+        String line =
+                joined(
+                        0,
+                        MULTIPLEXED_REQUESTS,
+                        i ->
+                                "{\"method\":\"%s\",\"path\":\"%s\",\"length\":%s%s}"
+                                        .formatted(
+                                                method,
+                                                path("kv", "b", name, i % KEYS),
+                                                valueBytes,
+                                                valueBytes > 0
+                                                        ? ",\"coterie-overwrite\":\"true\""
+                                                        : ""));
+        byte[] head = bytes("[" + line + "]\n");
+        return request(
+                "POST",
+                "/v1/batch",
+                "application/vnd.coterie.multiplex",
+                padded(head, head.length + MULTIPLEXED_REQUESTS * valueBytes));
     }
 
     /** The DynamoDB API has one route, outside the route table. */
