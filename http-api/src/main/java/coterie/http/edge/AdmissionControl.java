@@ -44,6 +44,7 @@ public final class AdmissionControl {
             LongConsumer onAdmitted) {
         admit(
                 exchange,
+                1,
                 timeoutNanos,
                 remainingNanos -> start(exchange, body, onAdmitted, remainingNanos),
                 () -> {
@@ -53,22 +54,27 @@ public final class AdmissionControl {
     }
 
     /**
-     * Calls either {@code onAdmitted} or {@code onShed}, now or in a later iteration of the event
-     * loop.
+     * Admits a group of this many requests. Calls either {@code onAdmitted} or {@code onShed}, now
+     * or in a later iteration of the event loop.
      */
-    void admit(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
+    void admit(
+            HttpExchange exchange,
+            int count,
+            long timeoutNanos,
+            LongConsumer onAdmitted,
+            Runnable onShed) {
         LoadShedder shedder = shedderOf(exchange);
         Runnable shed =
                 () -> {
-                    meter.recordShed();
+                    meter.recordShed(count);
                     onShed.run();
                 };
         if (cluster.mayHaveBacklog()) {
             // The poll reveals a disconnect behind the request. Such a client may long have
             // continued at another node, and its old write would undo its newer ones.
-            shedder.afterNextPoll(() -> shedder.admit(timeoutNanos, onAdmitted, shed));
+            shedder.afterNextPoll(() -> shedder.admit(count, timeoutNanos, onAdmitted, shed));
         } else {
-            shedder.admit(timeoutNanos, onAdmitted, shed);
+            shedder.admit(count, timeoutNanos, onAdmitted, shed);
         }
     }
 
@@ -80,7 +86,7 @@ public final class AdmissionControl {
                         timeoutNanos,
                         remainingNanos -> start(exchange, null, onAdmitted, remainingNanos),
                         () -> {
-                            meter.recordShed();
+                            meter.recordShed(1);
                             exchange.sendProblem(Problem.overloaded());
                         });
     }

@@ -19,6 +19,9 @@ import java.util.function.LongSupplier;
  * are rejected before any work is done for them. A lightly loaded loop iterates quickly, so no
  * request waits there, however slow the replicas are.
  *
+ * <p>The requests of a batch are admitted in groups. A group starts or is shed as a whole, so that
+ * its requests can share their messages, and it counts as that many requests.
+ *
  * <p>One change can wake thousands of watches. They wait in a queue of their own, which takes turns
  * with the other, so that they neither are shed for their number nor displace other requests.
  *
@@ -46,8 +49,15 @@ final class LoadShedder {
     private int startedCount;
     private boolean isResetScheduled;
 
+    /** How many watches may start before the next of the other requests. */
+    private int watchTurns;
+
     private record WaitingRequest(
-            long enqueuedNanos, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {}
+            int count,
+            long enqueuedNanos,
+            long timeoutNanos,
+            LongConsumer onAdmitted,
+            Runnable onShed) {}
 
     /**
      * @param endOfIteration runs a task on the event loop after this iteration's input has been
@@ -74,13 +84,14 @@ final class LoadShedder {
     }
 
     /**
-     * Starts a request, now or in a later iteration, or sheds it.
+     * Starts a group of requests, now or in a later iteration, or sheds it.
      *
-     * @param timeoutNanos the request's timeout, counted from now
+     * @param count the size of the group, at most {@link #MAX_STARTS_PER_ITERATION}
+     * @param timeoutNanos the timeout of the requests, counted from now
      * @param onAdmitted receives the remaining timeout
      */
-    void admit(long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
-        admit(waiting, MAX_WAITING, timeoutNanos, onAdmitted, onShed);
+    void admit(int count, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
+        admit(waiting, MAX_WAITING, count, timeoutNanos, onAdmitted, onShed);
     }
 
     /**
@@ -90,24 +101,27 @@ final class LoadShedder {
      *     further room for those whose clients have disconnected
      */
     void admitWatch(long watchers, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
-        admit(waitingWatches, watchers + MAX_WAITING, timeoutNanos, onAdmitted, onShed);
+        admit(waitingWatches, watchers + MAX_WAITING, 1, timeoutNanos, onAdmitted, onShed);
     }
 
     private void admit(
             Queue<WaitingRequest> queue,
             long maxWaiting,
+            int count,
             long timeoutNanos,
             LongConsumer onAdmitted,
             Runnable onShed) {
         if (startedCount < MAX_STARTS_PER_ITERATION && !hasWaiting()) {
-            startedCount++;
+            startedCount += count;
             if (!isResetScheduled) {
                 isResetScheduled = true;
                 endOfIteration.execute(this::onIterationEnd);
             }
             onAdmitted.accept(timeoutNanos);
         } else if (queue.size() < maxWaiting) {
-            queue.add(new WaitingRequest(nanoClock.getAsLong(), timeoutNanos, onAdmitted, onShed));
+            queue.add(
+                    new WaitingRequest(
+                            count, nanoClock.getAsLong(), timeoutNanos, onAdmitted, onShed));
         } else {
             onShed.run();
         }
@@ -131,13 +145,14 @@ final class LoadShedder {
             long now = nanoClock.getAsLong();
             while (startedCount < MAX_STARTS_PER_ITERATION && hasWaiting()) {
                 boolean isWatchNext =
-                        waiting.isEmpty() || (startedCount % 2 == 1 && !waitingWatches.isEmpty());
+                        waiting.isEmpty() || (watchTurns > 0 && !waitingWatches.isEmpty());
                 WaitingRequest next = (isWatchNext ? waitingWatches : waiting).remove();
                 long waitedNanos = now - next.enqueuedNanos;
                 if (waitedNanos > next.timeoutNanos / MAX_WAIT_DIVISOR) {
                     next.onShed.run();
                 } else {
-                    startedCount++;
+                    startedCount += next.count;
+                    watchTurns = isWatchNext ? Math.max(0, watchTurns - 1) : next.count;
                     next.onAdmitted.accept(next.timeoutNanos - waitedNanos);
                 }
             }

@@ -12,6 +12,7 @@ import coterie.ring.Key;
 import coterie.storage.memory.BatchingMailbox;
 import coterie.storage.memory.Quota;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -21,8 +22,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the single-key requests of a batch or a prefix delete, and delivers their results. Load
- * shedding, limits and metrics apply to each as they would to a separate HTTP request.
+ * Runs the single-key requests of a batch or a prefix delete, and delivers their results. Limits
+ * and metrics apply to each as they would to a separate HTTP request. Those that can start at the
+ * same time are admitted together.
  *
  * <p>Confined to the exchange's event loop.
  *
@@ -181,13 +183,24 @@ public final class Subrequests<R extends Subrequests.Result> {
         while (window.size() < windowLimit() && requests.hasNext()) {
             enqueue(new Slot(requests.next()));
         }
+        for (List<Slot> group = nextGroup(); !group.isEmpty(); group = nextGroup()) {
+            start(group);
+        }
+    }
+
+    /** Takes the requests that can start now, and counts them as running. */
+    private List<Slot> nextGroup() {
+        List<Slot> group = new ArrayList<>();
         // One subrequest runs on the HTTP request's own quota, so at the limit a batch slows down
         // instead of failing.
-        while (canDeliverResults()
+        while (group.size() < LoadShedder.MAX_STARTS_PER_ITERATION
+                && canDeliverResults()
                 && !startable.isEmpty()
                 && (runningCount == 0 || requestQuota.acquire(1) == null)) {
-            start(startable.remove());
+            runningCount++;
+            group.add(startable.remove());
         }
+        return group;
     }
 
     private void deliver(Slot slot, R result) {
@@ -218,18 +231,19 @@ public final class Subrequests<R extends Subrequests.Result> {
         }
     }
 
-    private void start(Slot slot) {
-        runningCount++;
-        slot.startedNanos = System.nanoTime();
+    private void start(List<Slot> group) {
+        long nowNanos = System.nanoTime();
+        group.forEach(slot -> slot.startedNanos = nowNanos);
         String closedReason = gate.closedReason();
         if (closedReason != null) {
-            fail(slot, Problem.notReady(closedReason));
+            group.forEach(slot -> fail(slot, Problem.notReady(closedReason)));
         } else {
             admission.admit(
                     exchange,
+                    group.size(),
                     timeoutNanos,
-                    remainingNanos -> onAdmitted(slot, remainingNanos),
-                    () -> fail(slot, Problem.overloaded()));
+                    remainingNanos -> group.forEach(slot -> onAdmitted(slot, remainingNanos)),
+                    () -> group.forEach(slot -> fail(slot, Problem.overloaded())));
         }
     }
 

@@ -223,8 +223,8 @@ public final class RequestMeter {
         throttled.increment();
     }
 
-    public void recordShed() {
-        shed.increment();
+    public void recordShed(int count) {
+        shed.increment(count);
     }
 
     public void recordSiblings(Key key, int count) {

@@ -36,7 +36,12 @@ class LoadShedderTest {
             new LoadShedder(endOfIteration::add, nextIteration::add, () -> now);
 
     private void admit(int request) {
+        admitGroup(request, 1);
+    }
+
+    private void admitGroup(int request, int count) {
         shedder.admit(
+                count,
                 TIMEOUT,
                 timeLeft -> {
                     started.add(request);
@@ -121,6 +126,29 @@ class LoadShedderTest {
     }
 
     @Test
+    void groupCountsAsItsRequests() {
+        range(0, 5).forEach(group -> admitGroup(group, LoadShedder.MAX_STARTS_PER_ITERATION / 2));
+        assertThat(started).isEqualTo(range(0, 2));
+        runIteration();
+        runIteration();
+        assertThat(started).isEqualTo(range(0, 4));
+    }
+
+    @Test
+    void watchesGetAsManyStartsAsGroupsDo() {
+        int size = LoadShedder.MAX_STARTS_PER_ITERATION;
+        range(-9, 0).forEach(group -> admitGroup(group, size));
+        range(0, 1_000).forEach(watch -> admitWatch(1_000, watch));
+        runIteration();
+        started.clear();
+
+        range(0, 6).forEach(_ -> runIteration());
+
+        assertThat(started).filteredOn(group -> group < 0).hasSize(3);
+        assertThat(started).filteredOn(watch -> watch >= 0).hasSize(3 * size);
+    }
+
+    @Test
     void queueOfWatchesIsLimitedEvenIfTheirClientsDisconnect() {
         int room = LoadShedder.MAX_STARTS_PER_ITERATION + LoadShedder.MAX_WAITING + 1;
         range(0, room + 1).forEach(watch -> admitWatch(1, watch));
@@ -176,6 +204,7 @@ class LoadShedderTest {
     void throwingRequestDoesNotBlockTheQueue() {
         admit(0, LoadShedder.MAX_STARTS_PER_ITERATION);
         shedder.admit(
+                1,
                 TIMEOUT,
                 _ -> {
                     throw new IllegalStateException("injected failure");
@@ -204,6 +233,7 @@ class LoadShedderTest {
                 LoadShedder nettyShedder = LoadShedder.of(loop, System::nanoTime);
                 for (int i = 0; i < requests; i++) {
                     nettyShedder.admit(
+                            1,
                             TimeUnit.MINUTES.toNanos(10),
                             _ -> {
                                 startIterations.add(iterations[0]);
@@ -240,7 +270,7 @@ class LoadShedderTest {
 
     @Test
     void startingRequestMayAdmitAnotherRequest() {
-        shedder.admit(TIMEOUT, _ -> admit(2), () -> shed.add(1));
+        shedder.admit(1, TIMEOUT, _ -> admit(2), () -> shed.add(1));
         assertThat(started).containsExactly(2);
     }
 }
