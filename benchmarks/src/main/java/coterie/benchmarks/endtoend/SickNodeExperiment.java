@@ -105,7 +105,8 @@ final class SickNodeExperiment {
                 cluster.servers().endpoints().stream()
                         .map(node -> "http://" + node)
                         .toArray(String[]::new);
-        PayloadGenerator values = new PayloadGenerator(Testbed.VALUE_BYTES, random);
+        PayloadGenerator values =
+                new PayloadGenerator(testbed.values(), Testbed.VALUE_BYTES, random);
         int sick = cluster.chooseSickNode();
         SickNodeLoad load = new SickNodeLoad(random);
         double seconds;

@@ -12,6 +12,7 @@ import coterie.benchmarks.load.workload.ClientContexts;
 import coterie.benchmarks.load.workload.ConsistencySettings;
 import coterie.benchmarks.load.workload.KeyDistribution;
 import coterie.benchmarks.load.workload.Mix;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import coterie.benchmarks.load.workload.Variant;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import java.util.List;
  *
  * @param launcher the command line that runs Coterie
  * @param distribution the key distribution, unless an experiment chooses its own
+ * @param values what the written values contain
  * @param seed the seed of all random choices
  * @param progress receives progress messages
  */
@@ -30,6 +32,7 @@ record Testbed(
         List<String> launcher,
         ExperimentSize size,
         KeyDistribution.Name distribution,
+        PayloadGenerator.Values values,
         long seed,
         Rounds rounds,
         ProgressPrinter progress) {
@@ -124,6 +127,7 @@ record Testbed(
         return new LoadPlan(
                 bucket,
                 keys,
+                values,
                 valueBytes,
                 size.warmup(),
                 size.runDuration(),

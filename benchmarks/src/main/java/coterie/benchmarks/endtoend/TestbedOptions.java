@@ -5,6 +5,7 @@ import coterie.benchmarks.harness.PatienceOption;
 import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.Rounds;
 import coterie.benchmarks.load.workload.KeyDistribution;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -44,6 +45,13 @@ final class TestbedOptions {
     private KeyDistribution.Name distribution = KeyDistribution.Name.zipfian;
 
     @Option(
+            names = "--values",
+            defaultValue = "random",
+            description =
+                    "What the values contain: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+    private PayloadGenerator.Values values = PayloadGenerator.Values.random;
+
+    @Option(
             names = "--seed",
             paramLabel = "NUMBER",
             defaultValue = "1",
@@ -68,6 +76,6 @@ final class TestbedOptions {
     Testbed createTestbed(ProgressPrinter progress) {
         ExperimentSize size = experimentSize();
         Rounds rounds = patience.createRounds(size.jitWarmup());
-        return new Testbed(launcher.command(), size, distribution, seed, rounds, progress);
+        return new Testbed(launcher.command(), size, distribution, values, seed, rounds, progress);
     }
 }

@@ -1,5 +1,6 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import coterie.ring.Key;
 import java.time.Duration;
 
@@ -8,6 +9,7 @@ import java.time.Duration;
  *
  * @param bucket the bucket of the keys
  * @param keys the number of keys
+ * @param values what the written values contain
  * @param valueBytes length of the values written
  * @param warmup the unmeasured time at the start of each run
  * @param duration the measured time of each run
@@ -21,6 +23,7 @@ import java.time.Duration;
 public record LoadPlan(
         String bucket,
         int keys,
+        PayloadGenerator.Values values,
         int valueBytes,
         Duration warmup,
         Duration duration,
@@ -58,6 +61,7 @@ public record LoadPlan(
         return new LoadPlan(
                 bucket,
                 keys,
+                values,
                 valueBytes,
                 newWarmup,
                 newDuration,

@@ -1,6 +1,7 @@
 package coterie.benchmarks.load;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
@@ -45,6 +46,13 @@ public final class LoadPlanOptions {
             defaultValue = "100000",
             description = "The number of keys. Default: ${DEFAULT-VALUE}.")
     private int keys;
+
+    @Option(
+            names = "--values",
+            defaultValue = "random",
+            description =
+                    "What the values contain: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+    private PayloadGenerator.Values values = PayloadGenerator.Values.random;
 
     @Option(
             names = "--value-bytes",
@@ -97,6 +105,7 @@ public final class LoadPlanOptions {
         return new LoadPlan(
                 bucket,
                 keys,
+                values,
                 valueBytes,
                 BenchmarkCommand.duration(warmup),
                 BenchmarkCommand.duration(seconds),

@@ -173,6 +173,7 @@ public final class LoadReport {
         document.putObject("plan")
                 .put("bucket", plan.bucket())
                 .put("keys", plan.keys())
+                .put("values", plan.values().name())
                 .put("valueBytes", plan.valueBytes())
                 .put("warmupMillis", plan.warmup().toMillis())
                 .put("measuredMillis", plan.duration().toMillis())

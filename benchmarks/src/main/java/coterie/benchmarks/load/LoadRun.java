@@ -193,7 +193,8 @@ final class LoadRun {
     }
 
     private List<LoadClient> newClients(IntFunction<Workload> workloads, int thread) {
-        PayloadGenerator values = new PayloadGenerator(plan.valueBytes(), random.split());
+        PayloadGenerator values =
+                new PayloadGenerator(plan.values(), plan.valueBytes(), random.split());
         LoadClient.Targets targets =
                 new LoadClient.Targets(
                         servers,

@@ -46,7 +46,9 @@ final class RequestEncoder {
                 ascii(
                         versionAndHost
                                 + quorums.headers(ClientOperation.Kind.WRITE)
-                                + "Content-Type: application/octet-stream\r\nContent-Length: "
+                                + "Content-Type: "
+                                + values.contentType()
+                                + "\r\nContent-Length: "
                                 + values.length()
                                 + "\r\n");
         this.values = values;

@@ -10,6 +10,7 @@ import coterie.benchmarks.load.OperationStats;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.workload.KeyDistribution;
 import coterie.benchmarks.load.workload.Mix;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import coterie.benchmarks.load.workload.RateProfile;
 import coterie.benchmarks.load.workload.Variant;
 import java.io.IOException;
@@ -118,6 +119,7 @@ class OverloadMemoryTest {
                 ClassPathLauncher.command(),
                 ExperimentSize.FULL,
                 KeyDistribution.Name.uniform,
+                PayloadGenerator.Values.random,
                 1,
                 new Rounds(Duration.ZERO),
                 new ProgressPrinter(new PrintWriter(Writer.nullWriter())));

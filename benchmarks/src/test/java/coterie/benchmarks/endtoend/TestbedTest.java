@@ -12,6 +12,7 @@ import coterie.benchmarks.load.Routing;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.workload.KeyDistribution;
 import coterie.benchmarks.load.workload.Mix;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -42,6 +43,7 @@ final class TestbedTest {
                             List.of(),
                             ExperimentSize.TINY,
                             KeyDistribution.Name.uniform,
+                            PayloadGenerator.Values.random,
                             1,
                             new Rounds(Duration.ZERO),
                             new ProgressPrinter(new PrintWriter(new StringWriter())));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import coterie.benchmarks.load.workload.ServerResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -22,6 +23,7 @@ class LoadReportTest {
             new LoadPlan(
                     "bench",
                     10,
+                    PayloadGenerator.Values.random,
                     16,
                     Duration.ofSeconds(1),
                     Duration.ofSeconds(2),

@@ -32,7 +32,9 @@ class RequestEncoderTest {
 
     private static String encode(ConsistencySettings settings, ClientOperation operation) {
         ByteBuffer request = ByteBuffer.allocate(RequestEncoder.MAX_HEADER_BYTES + VALUE_BYTES);
-        PayloadGenerator values = new PayloadGenerator(VALUE_BYTES, new SplittableRandom(1));
+        PayloadGenerator values =
+                new PayloadGenerator(
+                        PayloadGenerator.Values.random, VALUE_BYTES, new SplittableRandom(1));
         new RequestEncoder(new Endpoint("127.0.0.1", 1), "bench", settings, values)
                 .encode(operation, request);
         return ISO_8859_1.decode(request.flip()).toString();

@@ -7,6 +7,7 @@ import coterie.benchmarks.load.workload.ClientContexts;
 import coterie.benchmarks.load.workload.ConsistencySettings;
 import coterie.benchmarks.load.workload.KeyDistribution;
 import coterie.benchmarks.load.workload.Mix;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import coterie.benchmarks.load.workload.Variant;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -87,7 +88,19 @@ class StoreDriverTest {
     /** One client sends a request for each outcome. */
     private OperationStats run(Mix mix, Duration timeout) throws InterruptedException {
         LoadPlan plan =
-                new LoadPlan("b", 1, VALUE_BYTES, Duration.ZERO, LONG, 1, timeout, 1, true, 1, 0);
+                new LoadPlan(
+                        "b",
+                        1,
+                        PayloadGenerator.Values.random,
+                        VALUE_BYTES,
+                        Duration.ZERO,
+                        LONG,
+                        1,
+                        timeout,
+                        1,
+                        true,
+                        1,
+                        0);
         SystemUnderTest store =
                 new SystemUnderTest(
                         List.of(new Endpoint("unused", 1)),
