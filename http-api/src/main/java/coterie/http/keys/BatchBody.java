@@ -1,14 +1,17 @@
 package coterie.http.keys;
 
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.keys.body.KeyEntry;
 import coterie.http.keys.body.MapUpdateBody;
 import coterie.http.protocol.ApiOperation;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.RequestRejectedException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Parses the structure of a batch's requests. Keys, values and contexts are validated later. */
 final class BatchBody {
@@ -38,12 +41,41 @@ final class BatchBody {
     private BatchBody() {}
 
     /**
+     * Parses all requests in one pass. Returns null if the body has any error, because a parser
+     * cannot continue after one. {@link BatchSplitter} then lets each request fail alone.
+     */
+    static @Nullable List<Entry> parseIfWellFormed(byte[] body, boolean isNdjson) {
+        List<Entry> entries = new ArrayList<>();
+        try (JsonParser parser = Json.FACTORY.createParser(body)) {
+            BatchSplitter.skipToRequests(parser, isNdjson);
+            while (parser.nextToken() == JsonToken.START_OBJECT
+                    && entries.size() < BatchRoute.MAX_REQUESTS) {
+                int line = parser.currentTokenLocation().getLineNr();
+                String location = BatchSplitter.location(isNdjson, entries.size(), line);
+                entries.add(entryOf(KeyEntry.read(location, FIELDS, parser, body, 0)));
+            }
+            boolean isAtEnd =
+                    isNdjson
+                            ? parser.currentToken() == null
+                            : parser.currentToken() == JsonToken.END_ARRAY
+                                    && parser.nextToken() == JsonToken.END_OBJECT
+                                    && parser.nextToken() == null;
+            return isAtEnd && !entries.isEmpty() ? entries : null;
+        } catch (IOException | RequestRejectedException _) {
+            return null;
+        }
+    }
+
+    /**
      * Parses one request.
      *
      * @throws RequestRejectedException naming the line that is wrong
      */
     static Entry parse(byte[] body, BatchSplitter.Slice slice) {
-        KeyEntry fields = readFields(body, slice);
+        return entryOf(readFields(body, slice));
+    }
+
+    private static Entry entryOf(KeyEntry fields) {
         String op = fields.required("op");
         ApiOperation operation =
                 switch (op) {

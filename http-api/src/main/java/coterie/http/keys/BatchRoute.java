@@ -56,10 +56,7 @@ public record BatchRoute(
         Offload.readAndParse(
                 exchange,
                 MAX_BYTES,
-                bytes ->
-                        BatchSplitter.split(bytes, isNdjson).stream()
-                                .map(slice -> batch.parse(bytes, slice))
-                                .toList(),
+                bytes -> batch.parseAll(bytes, isNdjson),
                 (requests, body) -> {
                     batch.addAll(requests);
                     run.rejectMalformedHeaders();
@@ -118,7 +115,17 @@ public record BatchRoute(
         }
 
         /** May run on a worker thread. */
-        Parsed parse(byte[] body, BatchSplitter.Slice slice) {
+        List<Parsed> parseAll(byte[] body, boolean isNdjson) {
+            List<BatchBody.Entry> entries = BatchBody.parseIfWellFormed(body, isNdjson);
+            if (entries != null) {
+                return entries.stream().map(this::parse).toList();
+            }
+            return BatchSplitter.split(body, isNdjson).stream()
+                    .map(slice -> parse(body, slice))
+                    .toList();
+        }
+
+        private Parsed parse(byte[] body, BatchSplitter.Slice slice) {
             try {
                 return parse(BatchBody.parse(body, slice));
             } catch (RequestRejectedException e) {

@@ -49,21 +49,30 @@ final class BatchSplitter {
 
     private static List<Slice> findSlices(byte[] body, boolean isNdjson) {
         try (JsonParser parser = Json.FACTORY.createParser(body)) {
-            // The parser also accepts UTF-16, but then has no byte offsets.
-            if (offset(parser) < 0) {
-                throw RequestRejectedException.badRequest("the body must be in UTF-8");
-            }
-            if (isNdjson) {
-                return new BatchSplitter(body, offset(parser)).splitSequence();
-            }
-            require(
-                    parser.nextToken() == JsonToken.START_OBJECT
-                            && "requests".equals(parser.nextFieldName())
-                            && parser.nextToken() == JsonToken.START_ARRAY);
-            return new BatchSplitter(body, offset(parser)).splitDocument();
+            skipToRequests(parser, isNdjson);
+            BatchSplitter splitter = new BatchSplitter(body, offset(parser));
+            return isNdjson ? splitter.splitSequence() : splitter.splitDocument();
         } catch (IOException e) {
             throw Json.notJson(e);
         }
+    }
+
+    /** Moves a new parser to just before the first request. */
+    static void skipToRequests(JsonParser parser, boolean isNdjson) throws IOException {
+        // The parser also accepts UTF-16, but then has no byte offsets.
+        if (offset(parser) < 0) {
+            throw RequestRejectedException.badRequest("the body must be in UTF-8");
+        }
+        require(
+                isNdjson
+                        || (parser.nextToken() == JsonToken.START_OBJECT
+                                && "requests".equals(parser.nextFieldName())
+                                && parser.nextToken() == JsonToken.START_ARRAY));
+    }
+
+    /** Identifies a request in error messages. */
+    static String location(boolean isNdjson, int index, int line) {
+        return isNdjson ? "line " + line : "requests[" + index + "] in line " + line;
     }
 
     private static int offset(JsonParser parser) {
@@ -78,7 +87,7 @@ final class BatchSplitter {
             if (end < 0) {
                 return new BatchSplitter(body, start).splitLines(unclearEnd());
             }
-            add("line " + line, end);
+            add(true, end);
         }
         return slices;
     }
@@ -93,7 +102,7 @@ final class BatchSplitter {
             while (end < body.length && body[end] != '\n') {
                 end++;
             }
-            add("line " + line, end);
+            add(true, end);
         }
         return slices;
     }
@@ -105,7 +114,7 @@ final class BatchSplitter {
                 if (end <= position) {
                     throw unclearEnd();
                 }
-                add("requests[" + slices.size() + "] in line " + line, end);
+                add(false, end);
             } while (skip(','));
             if (!skip(']')) {
                 throw notJson("a ',' or ']' is missing");
@@ -153,7 +162,8 @@ final class BatchSplitter {
         return -1;
     }
 
-    private void add(String location, int end) {
+    private void add(boolean isNdjson, int end) {
+        String location = location(isNdjson, slices.size(), line);
         if (slices.size() == BatchRoute.MAX_REQUESTS) {
             throw new RequestRejectedException(
                     Problem.of(

@@ -2,6 +2,8 @@ package coterie.http.keys;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.register.Version;
@@ -32,6 +34,7 @@ import coterie.storage.version.Dot;
 import io.vertx.core.MultiMap;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -121,6 +124,35 @@ class RequestFuzzTest {
                 List.of(ContextTokens.encode(KEY, context, 5L)),
                 text -> ContextTokens.decode(KEY, text),
                 IllegalArgumentException.class);
+    }
+
+    @Test
+    void onePassOverABatchFindsTheRequestsThatSplittingFinds() {
+        String get = "{'op':'get','bucket':'b','key':'k'}";
+        String put = "{'op':'put','bucket':'b','key':'k',\n'json':{'a':[1,'}']}}";
+        fuzzJson(body -> assertSameRequests(body, true), "\357\273\277" + put + "\r\n" + get + put);
+        fuzzJson(
+                body -> assertSameRequests(body, false),
+                "{'requests':[" + get + ",\n" + put + "]}");
+    }
+
+    private static void assertSameRequests(byte[] body, boolean isNdjson) {
+        List<BatchBody.Entry> entries = BatchBody.parseIfWellFormed(body, isNdjson);
+        Supplier<List<BatchBody.Entry>> split =
+                () ->
+                        BatchSplitter.split(body, isNdjson).stream()
+                                .map(slice -> BatchBody.parse(body, slice))
+                                .toList();
+        if (entries == null) {
+            assertThatExceptionOfType(RequestRejectedException.class).isThrownBy(split::get);
+            return;
+        }
+        assertThatCode(split::get).doesNotThrowAnyException();
+        // Only the parser counts a lone carriage return as the end of a line.
+        assertThat(entries)
+                .usingRecursiveComparison()
+                .ignoringFields("fields.location")
+                .isEqualTo(split.get());
     }
 
     @Test
