@@ -37,6 +37,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.internal.VertxInternal;
@@ -102,7 +103,7 @@ public final class ApiServer implements AutoCloseable {
     /** The steps that cluster backups have taken. */
     public final BlockingQueue<String> backupSteps = new LinkedBlockingQueue<>();
 
-    private final Vertx vertx = Vertx.vertx();
+    private final Vertx vertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
     private final HttpEdge edge;
     private final HttpApi.Dependencies dependencies;
     private final int port;

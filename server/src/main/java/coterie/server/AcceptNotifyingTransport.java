@@ -2,10 +2,14 @@ package coterie.server;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.socket.DatagramChannel;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.vertx.core.Vertx;
@@ -19,13 +23,22 @@ import org.jspecify.annotations.Nullable;
  * A Vert.x transport that reports each connection as soon as it is accepted. Vert.x itself reports
  * a connection only after the TLS handshake, which a hostile client never completes.
  */
-final class AcceptNotifyingTransport extends VertxInternals.Nio implements Transport {
+final class AcceptNotifyingTransport implements Transport, io.vertx.core.spi.transport.Transport {
 
     private static final AttributeKey<Consumer<Channel>> ACCEPT_LISTENER =
             AttributeKey.valueOf("coterie.watcher");
 
     private final ChannelGroup serverChannels =
             new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
+
+    private final Transport base;
+
+    /**
+     * @param base provides the event loops and the sockets
+     */
+    AcceptNotifyingTransport(Transport base) {
+        this.base = base;
+    }
 
     /** Returns the transport of a Vert.x instance that {@link EventLoops} created. */
     static AcceptNotifyingTransport of(Vertx vertx) {
@@ -56,7 +69,7 @@ final class AcceptNotifyingTransport extends VertxInternals.Nio implements Trans
 
     @Override
     public void configure(TcpConfig config, boolean isDomainSocket, ServerBootstrap bootstrap) {
-        super.configure(config, isDomainSocket, bootstrap);
+        io.vertx.core.spi.transport.Transport.super.configure(config, isDomainSocket, bootstrap);
         bootstrap.handler(
                 new ChannelInboundHandlerAdapter() {
                     @Override
@@ -92,8 +105,34 @@ final class AcceptNotifyingTransport extends VertxInternals.Nio implements Trans
     }
 
     @Override
+    public IoHandlerFactory ioHandlerFactory() {
+        return base.implementation().ioHandlerFactory();
+    }
+
+    @Override
+    public ChannelFactory<? extends Channel> channelFactory(boolean isDomainSocket) {
+        return base.implementation().channelFactory(isDomainSocket);
+    }
+
+    @Override
+    public ChannelFactory<? extends ServerChannel> serverChannelFactory(boolean isDomainSocket) {
+        return base.implementation().serverChannelFactory(isDomainSocket);
+    }
+
+    @Override
+    public ChannelFactory<? extends DatagramChannel> datagramChannelFactory() {
+        return base.implementation().datagramChannelFactory();
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // Vert.x's interface has this parameter type.
+    public DatagramChannel datagramChannel(io.netty.channel.socket.InternetProtocolFamily family) {
+        return base.implementation().datagramChannel(family);
+    }
+
+    @Override
     public String name() {
-        return "nio";
+        return base.name();
     }
 
     @Override

@@ -305,6 +305,7 @@ public final class Server {
         }
         Vertx vertx =
                 EventLoops.vertx(Settings.Storage.eventLoops(host.cores(), storage.shardCount()));
+        LOG.debug("the sockets use {}", AcceptNotifyingTransport.of(vertx).name());
         Server server = null;
         try {
             server =

@@ -4,7 +4,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpConnection;
-import io.vertx.core.impl.transports.NioTransport;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.core.spi.transport.Transport;
@@ -16,9 +15,6 @@ import io.vertx.core.spi.transport.Transport;
 final class VertxInternals {
 
     private VertxInternals() {}
-
-    /** Vert.x's default transport, as a base class. */
-    abstract static class Nio extends NioTransport {}
 
     static Transport transport(Vertx vertx) {
         return ((VertxInternal) vertx).transport();

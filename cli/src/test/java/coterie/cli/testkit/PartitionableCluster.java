@@ -208,6 +208,10 @@ public final class PartitionableCluster implements AutoCloseable {
         List<String> javaOptions =
                 new ArrayList<>(classPath == null ? List.of() : List.of("-cp", classPath));
         javaOptions.addAll(commonJavaOptions);
+        if (node % 2 == 1) {
+            // Containers forbid io_uring, so every cluster has nodes on both transports.
+            javaOptions.add("-Dio.netty.transport.noNative=true");
+        }
         if (coreCounts.containsKey(node)) {
             javaOptions.add("-XX:ActiveProcessorCount=" + coreCounts.get(node));
         }

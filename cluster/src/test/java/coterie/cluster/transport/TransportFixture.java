@@ -40,7 +40,8 @@ final class TransportFixture implements AutoCloseable {
                     Await.LIMIT);
 
     final BlockingQueue<Throwable> fatalErrors = new LinkedBlockingQueue<>();
-    private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
+    private final Vertx vertx =
+            Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2).setPreferNativeTransport(true));
     private final Map<NodeId, HostPort> addresses = freeAddresses();
     private final List<PeerTransport> transports = new ArrayList<>();
 
