@@ -76,6 +76,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
         root.addAppender(standardError(context, false));
         context.getLogger("coterie").setLevel(Level.INFO);
         context.getLogger(AUDIT).setLevel(Level.INFO);
+        // It warns when thousands of sockets are ready at once, although the kernel loses no event.
+        context.getLogger("io.netty.channel.uring.IoUringIoHandler").setLevel(Level.ERROR);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 

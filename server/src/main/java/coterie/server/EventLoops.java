@@ -24,6 +24,9 @@ final class EventLoops {
         // Vert.x's resolver reads /etc/hosts only once and ignores nsswitch.conf. The system
         // resolver also sees names that are added or changed later.
         System.setProperty("vertx.disableDnsResolver", "true");
+        // Otherwise io_uring accepts connections faster than they can be limited, and one that was
+        // already reset has no remote address.
+        System.setProperty("io.netty.iouring.acceptMultiShotEnabled", "false");
     }
 
     private EventLoops() {}

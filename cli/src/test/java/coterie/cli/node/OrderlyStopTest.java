@@ -41,7 +41,7 @@ class OrderlyStopTest {
             for (Thread caller : callers) {
                 caller.join();
             }
-            assertThat(node.stderr()).contains("n1 has stopped").doesNotContain("\tat ");
+            assertThat(node.stderr()).contains("n1 has stopped").doesNotContain("\tat ", " ERROR ");
         }
     }
 

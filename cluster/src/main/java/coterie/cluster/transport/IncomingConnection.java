@@ -64,6 +64,8 @@ final class IncomingConnection implements FrameReader.FrameHandler {
                         transport.limits().heartbeatInterval(),
                         () -> write(HandshakeFrame.framed(HEARTBEAT, HEARTBEAT.length)),
                         this::close);
+        // A connection that is rejected at once can still fail while it closes.
+        socket.exceptionHandler(this::onFailure);
     }
 
     /** Starts reading from the socket. */
@@ -74,7 +76,6 @@ final class IncomingConnection implements FrameReader.FrameHandler {
                 RejectionReason.TIMEOUT,
                 "no handshake within " + timeout.toMillis() + " ms");
         transport.authenticator().secureIncoming(socket);
-        socket.exceptionHandler(this::onFailure);
         socket.closeHandler(_ -> {
             markClosed();
             onClosed.accept(this);
