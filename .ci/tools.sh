@@ -116,5 +116,7 @@ if [[ ${1:-} == deployment ]]; then
 fi
 
 (cd .ci/console && npm ci --no-audit --no-fund)
+# Tests that run at the same time would each install these.
+(cd clients/typescript && npm ci --no-audit --no-fund)
 (cd .ci/dynalite && npm ci --no-audit --no-fund --ignore-scripts)
 (cd samples/express-session && npm ci --no-audit --no-fund --ignore-scripts)

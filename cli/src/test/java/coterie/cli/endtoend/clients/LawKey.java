@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.endtoend.clients.PlainHttp.Message;
 import coterie.cli.endtoend.clients.PlainHttp.Reply;
+import coterie.ring.await.Await;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The key of one case of a law, which the test reads and writes over plain HTTP. */
@@ -54,7 +56,12 @@ record LawKey(Kind kind, String bucket, String key, Function<Message, Reply> nod
         changes.put("update", key -> key.replace(key.version(), "updated").requireSuccess());
         changes.put("overwrite", key -> key.overwrite("other"));
         if (kind == Kind.VALUE) {
-            changes.put("add", LawKey::addOther);
+            changes.put(
+                    "add",
+                    key -> {
+                        key.awaitDelete();
+                        key.addOther();
+                    });
         } else {
             changes.put("restore the old value", key -> key.overwrite("old"));
         }
@@ -75,6 +82,22 @@ record LawKey(Kind kind, String bucket, String key, Function<Message, Reply> nod
     /** Adds "other" as a sibling or an element. It replaces a strong key's value. */
     void addOther() {
         send(kind == Kind.MAP ? mapUpdate(MAP_UPDATES.get("add")) : put("other"));
+    }
+
+    /**
+     * A write without a context replaces a tombstone only if its coordinator has it. So the result
+     * would vary while a delete is still on its way to the last replica.
+     */
+    private void awaitDelete() {
+        Await.until(
+                "the replicas agree whether the key exists",
+                () ->
+                        Stream.of("n1", "n2", "n3")
+                                        .map(id -> Message.of("GET", path() + "?replica=" + id))
+                                        .map(read -> node.apply(read).status() == 404)
+                                        .distinct()
+                                        .count()
+                                == 1);
     }
 
     /** Replaces what the version covers. A failed condition is not an error. */

@@ -327,7 +327,14 @@ class RouteOptionsTest {
     private static Supplier<Boolean> needsMajority(
             RouteSample sample, Map<String, String> headers) {
         Message request = request(sample, withValue(sample, newKey(sample)), headers);
-        return () -> isUnavailable(send(request));
+        // A feed whose shards respond late returns an empty page before it has read any key.
+        return () ->
+                Stream.generate(() -> send(request))
+                        .limit(TIMEOUT_TRIES)
+                        .dropWhile(RouteOptionsTest::isFeedWithoutProgress)
+                        .findFirst()
+                        .filter(RouteOptionsTest::isUnavailable)
+                        .isPresent();
     }
 
     /**
