@@ -72,7 +72,13 @@ public final class AdmissionControl {
         if (cluster.mayHaveBacklog()) {
             // The poll reveals a disconnect behind the request. Such a client may long have
             // continued at another node, and its old write would undo its newer ones.
-            shedder.afterNextPoll(() -> shedder.admit(count, timeoutNanos, onAdmitted, shed));
+            shedder.afterNextPoll(() -> {
+                if (!exchange.isDone() && exchange.client().hasUnreportedDisconnect()) {
+                    onShed.run();
+                } else {
+                    shedder.admit(count, timeoutNanos, onAdmitted, shed);
+                }
+            });
         } else {
             shedder.admit(count, timeoutNanos, onAdmitted, shed);
         }

@@ -6,6 +6,7 @@ import coterie.storage.memory.Quota;
 import coterie.vertx.VertxInternals;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
+import io.netty.channel.uring.IoUringSocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.vertx.core.Future;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientConnection {
 
     private static final long CLOSE_DELAY_SECONDS = 2;
+    private static final int TCP_ESTABLISHED = 1;
     private static final AttributeKey<ClientConnection> KEY =
             AttributeKey.valueOf("coterie.client");
 
@@ -54,6 +56,16 @@ public final class ClientConnection {
     void attach() {
         channel.attr(KEY).set(this);
         var _ = channel.closeFuture().addListener(_ -> headerLimiter.updateUsage());
+    }
+
+    /**
+     * Whether the client has closed or reset the connection, which the event loop may not have
+     * reported yet. NIO reports that after one poll. With io_uring it takes several, so the kernel
+     * is asked instead.
+     */
+    boolean hasUnreportedDisconnect() {
+        return channel instanceof IoUringSocketChannel socket
+                && (!socket.isOpen() || socket.tcpInfo().state() != TCP_ESTABLISHED);
     }
 
     static @Nullable ClientConnection attachedTo(Channel channel) {
