@@ -49,8 +49,16 @@ final class SafetyTexts {
             case Finding.SingleCopy _ -> text("Some buckets are configured to keep only one copy.");
             case Finding.NoMajority(int n, int partitions, List<NodeId> missing) ->
                     text(
-                            "%s With N = %s, no majority of the replicas is healthy in %s.",
-                            remedy(missing), n, pluralize(partitions, "partition"));
+                            "%s With N = %s, no majority of the replicas is healthy in %s.%s",
+                            remedy(missing),
+                            n,
+                            pluralize(partitions, "partition"),
+                            missing.isEmpty() ? "" : " Default requests fail there.");
+            case Finding.StoppedByChange(int partitions, List<NodeId> missing) ->
+                    text(
+                            "Requests fail in %s, because the ring change needs %s. The leader returns to"
+                                    + " the old ring within a ring lease. If it does not, run 'coterie cancel'.",
+                            pluralize(partitions, "partition"), join(missing));
             case Finding.Sick(NodeId member, Health health) -> diskFault(member.value(), health);
             case Finding.Unreachable(NodeId member, long partitions) ->
                     text(

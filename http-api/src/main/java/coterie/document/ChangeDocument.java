@@ -27,6 +27,9 @@ public record ChangeDocument(
         @Nullable Boolean dead,
         @JsonInclude(Include.NON_EMPTY) List<ChangeDocument> parts) {
 
+    /** The step of a postponed change, including one from which the leader is stepping back. */
+    public static final String WAITING = "waiting";
+
     /** A change with its current step. Its progress is null until the leader has reported. */
     public record InProgress(
             @JsonUnwrapped ChangeDocument change,

@@ -5,6 +5,7 @@ import { describeChange, formatBytes, formatCount, formatDuration } from "./word
 
 /** @type {Record<string, string>} */
 const STEP_DESCRIPTIONS = {
+  waiting: "The change waits, and begins by itself once its members work. Requests use the old ring.",
   begin: "Step 1 of 2: the new replicas copy their data. Writes go to both old and new replicas.",
   switch: "Step 2 of 2: reads go to the new replicas, and the old replicas hand over their data.",
 };

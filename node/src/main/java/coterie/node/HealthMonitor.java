@@ -5,6 +5,7 @@ import coterie.cluster.message.NodeMessage.HealthMessage.HealthReport;
 import coterie.cluster.message.NodeMessage.HealthMessage.StopAcknowledged;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Health;
+import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
@@ -150,13 +151,14 @@ final class HealthMonitor {
         return isCutOff() ? Health.CUT_OFF : Health.HEALTHY;
     }
 
+    /** Nodes without data do not count, because no request needs them. */
     private boolean isCutOff() {
         Membership membership = node.metadata().membership();
         String region = membership.regionOf(node.self());
         int balance = 0;
-        for (NodeId member : membership.states().keySet()) {
-            if (membership.regionOf(member).equals(region)) {
-                balance += shard.isReachable(member) ? 1 : -1;
+        for (Member member : membership.ring().members(region)) {
+            if (member.canOwnPartitions()) {
+                balance += shard.isReachable(member.id()) ? 1 : -1;
             }
         }
         return balance < 0;

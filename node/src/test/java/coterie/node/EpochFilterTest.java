@@ -46,6 +46,7 @@ class EpochFilterTest {
                         newEpoch,
                         current.membership().ring().withEpoch(newEpoch),
                         null,
+                        null,
                         new TreeSet<>(),
                         new TreeMap<>(),
                         MissedChanges.NONE);

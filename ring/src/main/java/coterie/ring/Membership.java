@@ -7,6 +7,7 @@ import coterie.ring.RingChangeResult.Rejected;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -25,9 +26,14 @@ import org.jspecify.annotations.Nullable;
  * no preference list and no live member leaves. This class defines the steps; its callers decide
  * when to take them.
  *
+ * <p>A change may also be <i>postponed</i>: before it begins, or by stepping back from it. Only the
+ * old ring routes requests then.
+ *
  * @param epoch the version number, which every change increments
  * @param ring the current ring, which is the old ring during a change
  * @param pendingChange the change in progress, or null
+ * @param postponedChange the change that waits to begin, or null. Beside it, only its own rollback
+ *     or the removal of dead members can be in progress
  * @param formerMembers the ids of all former members, which are never reused
  * @param pendingDrops the members that must drop partitions after a finished or cancelled change,
  *     each with the epoch of that event; no tombstone is purged until they have done so
@@ -37,6 +43,7 @@ public record Membership(
         Epoch epoch,
         Ring ring,
         @Nullable PendingRingChange pendingChange,
+        @Nullable PostponedChange postponedChange,
         SortedSet<NodeId> formerMembers,
         SortedMap<NodeId, Epoch> pendingDrops,
         MissedChanges missedChanges) {
@@ -56,9 +63,37 @@ public record Membership(
                 ring.epoch(),
                 ring,
                 null,
+                null,
                 Collections.emptySortedSet(),
                 new TreeMap<>(),
                 MissedChanges.NONE);
+    }
+
+    /** Whether a change is in progress or postponed. */
+    public boolean hasChange() {
+        return pendingChange != null || postponedChange != null;
+    }
+
+    /** The change in progress, or else the first step that the postponed one will take. */
+    public @Nullable PendingRingChange currentOrNextChange() {
+        return pendingChange != null || postponedChange == null
+                ? pendingChange
+                : postponedChange.begun();
+    }
+
+    /** The nodes that get their first partitions from the {@link #currentOrNextChange}. */
+    public SortedSet<NodeId> newcomers() {
+        SortedSet<NodeId> newcomers = new TreeSet<>();
+        PendingRingChange change = currentOrNextChange();
+        if (change != null) {
+            for (Member member : change.targetRing().members()) {
+                if (member.canOwnPartitions()
+                        && !ring.member(member.id()).map(Member::canOwnPartitions).orElse(false)) {
+                    newcomers.add(member.id());
+                }
+            }
+        }
+        return newcomers;
     }
 
     /** Returns the rings that route requests in this epoch. */
@@ -147,12 +182,81 @@ public record Membership(
         if (rejected != null) {
             return rejected;
         }
+        Membership current =
+                postponedChange != null && postponedChange.isSupersededBy(change)
+                        ? with(ring, null)
+                        : this;
         Ring newRing = change.appliedTo(ring);
         return new Accepted(
                 newRing.hasSamePreferenceLists(ring) && !hasLiveDepartingMember(change)
-                        ? endChange(newRing, change.departingMembers(), ring)
-                        : withPendingChange(
+                        ? current.endChange(newRing, change.departingMembers(), ring)
+                        : current.withPendingChange(
                                 new PendingRingChange(change, Step.BEGIN, false, newRing)));
+    }
+
+    /**
+     * Like {@link #propose}, but the change waits for {@link #resume} if it {@link #canStepBack}.
+     */
+    public RingChangeResult postpone(RingChange change, int largestN) {
+        RingChangeResult result = propose(change, largestN);
+        return result instanceof Accepted(Membership begun) && begun.canStepBack()
+                ? new Accepted(postponing(begun))
+                : result;
+    }
+
+    /** The old replicas have lost nothing, so unlike a step back this leaves no drops. */
+    private Membership postponing(Membership begun) {
+        PostponedChange postponed = begun.asPostponed();
+        Epoch next = epoch.next();
+        return with(postponed.withNewcomer(ring).withEpoch(next), postponed).skipToEpoch(next);
+    }
+
+    private PostponedChange asPostponed() {
+        PendingRingChange change = requirePendingChange();
+        return new PostponedChange(change.change(), joiningNode() != null, change.targetRing());
+    }
+
+    /** The old ring is no better without a dead member, so its removal never steps back. */
+    public boolean canStepBack() {
+        return pendingChange != null
+                && !pendingChange.isCancelled()
+                && !pendingChange.change().treatsDepartingAsDead();
+    }
+
+    /** Starts rolling back the pending change, and postpones it. Does nothing if it cannot. */
+    public Membership stepBack() {
+        return canStepBack() ? with(ring, asPostponed()).startRollback() : this;
+    }
+
+    /** Whether the pending change is being rolled back, and will be postponed then. */
+    public boolean isSteppingBack() {
+        return pendingChange != null
+                && postponedChange != null
+                && pendingChange.change().equals(postponedChange.change());
+    }
+
+    /**
+     * Begins the postponed change. If it has become invalid, for example because a bucket's n was
+     * raised, it is cancelled.
+     */
+    public Membership resume(int largestN) {
+        PostponedChange postponed = postponedChange;
+        if (postponed == null || pendingChange != null) {
+            return this;
+        }
+        return with(postponed.withoutNewcomer(ring), null).propose(postponed.change(), largestN)
+                        instanceof Accepted(Membership begun)
+                ? begun
+                : withoutPostponedChange(postponed);
+    }
+
+    private Membership withoutPostponedChange(PostponedChange postponed) {
+        NodeId newcomer = postponed.newcomer();
+        return with(ring, null)
+                .endChange(
+                        postponed.withoutNewcomer(ring),
+                        newcomer == null ? List.of() : List.of(newcomer),
+                        ring);
     }
 
     /**
@@ -180,22 +284,30 @@ public record Membership(
     }
 
     /**
-     * Starts rolling back the pending change, and returns either the resulting membership or a
-     * rejection.
+     * Starts rolling back the pending change, or else drops the postponed one. Returns either the
+     * resulting membership or a rejection.
      */
     public RingChangeResult cancel() {
         PendingRingChange change = pendingChange;
         if (change == null) {
-            return new Rejected(Reason.CONFLICT, "no ring change is in progress");
+            return postponedChange == null
+                    ? new Rejected(Reason.CONFLICT, "no ring change is in progress")
+                    : new Accepted(withoutPostponedChange(postponedChange));
         }
-        if (change.isCancelled()) {
-            return new Rejected(Reason.CONFLICT, "the ring change is already being cancelled");
+        if (isSteppingBack()) {
+            return new Accepted(with(ring, null));
         }
-        return new Accepted(
-                switch (change.step()) {
-                    case BEGIN -> rollBackChange();
-                    case SWITCH -> withPendingChange(change.rolledBackTo(Step.BEGIN));
-                });
+        return change.isCancelled()
+                ? new Rejected(Reason.CONFLICT, "the ring change is already being cancelled")
+                : new Accepted(startRollback());
+    }
+
+    private Membership startRollback() {
+        PendingRingChange change = requirePendingChange();
+        return switch (change.step()) {
+            case BEGIN -> rollBackChange();
+            case SWITCH -> withPendingChange(change.rolledBackTo(Step.BEGIN));
+        };
     }
 
     /**
@@ -233,17 +345,15 @@ public record Membership(
     }
 
     /**
-     * The members that the pending change cannot {@linkplain #continueWithout continue without}.
+     * The members that the {@link #currentOrNextChange} cannot {@linkplain #continueWithout
+     * continue without}.
      */
     public SortedSet<NodeId> membersNeededByChange(int largestN) {
+        PendingRingChange change = Objects.requireNonNull(currentOrNextChange());
         SortedSet<NodeId> needed =
-                MissedChanges.primariesOfMovedPartitions(
-                        ring, requirePendingChange().targetRing(), largestN);
-        states().forEach((member, state) -> {
-            if (state != MemberState.ACTIVE && state != MemberState.STANDBY) {
-                needed.add(member);
-            }
-        });
+                MissedChanges.primariesOfMovedPartitions(ring, change.targetRing(), largestN);
+        needed.addAll(newcomers());
+        needed.addAll(change.change().departingMembers());
         return needed;
     }
 
@@ -258,7 +368,19 @@ public record Membership(
     }
 
     public Membership with(MissedChanges missed) {
-        return new Membership(epoch, ring, pendingChange, formerMembers, pendingDrops, missed);
+        return new Membership(
+                epoch, ring, pendingChange, postponedChange, formerMembers, pendingDrops, missed);
+    }
+
+    public Membership with(Ring newRing, @Nullable PostponedChange postponed) {
+        return new Membership(
+                epoch,
+                newRing,
+                pendingChange,
+                postponed,
+                formerMembers,
+                pendingDrops,
+                missedChanges);
     }
 
     /**
@@ -272,7 +394,13 @@ public record Membership(
         TreeMap<NodeId, Epoch> remainingDrops = new TreeMap<>(pendingDrops);
         remainingDrops.remove(node);
         return new Membership(
-                epoch, ring, pendingChange, formerMembers, remainingDrops, missedChanges);
+                epoch,
+                ring,
+                pendingChange,
+                postponedChange,
+                formerMembers,
+                remainingDrops,
+                missedChanges);
     }
 
     /**
@@ -284,7 +412,13 @@ public record Membership(
     public Membership skipToEpoch(Epoch targetEpoch) {
         Epoch newEpoch = epoch.compareTo(targetEpoch) < 0 ? targetEpoch : epoch.next();
         return new Membership(
-                newEpoch, ring, pendingChange, formerMembers, pendingDrops, missedChanges);
+                newEpoch,
+                ring,
+                pendingChange,
+                postponedChange,
+                formerMembers,
+                pendingDrops,
+                missedChanges);
     }
 
     private PendingRingChange requirePendingChange() {
@@ -297,7 +431,13 @@ public record Membership(
 
     private Membership withPendingChange(PendingRingChange change) {
         return new Membership(
-                epoch.next(), ring, change, formerMembers, pendingDrops, missedChanges);
+                epoch.next(),
+                ring,
+                change,
+                postponedChange,
+                formerMembers,
+                pendingDrops,
+                missedChanges);
     }
 
     /** Makes the target ring current, and removes the departing members. */
@@ -306,8 +446,12 @@ public record Membership(
         return endChange(change.targetRing(), change.change().departingMembers(), ring);
     }
 
-    /** Keeps the old ring, and removes the node that was joining. */
+    /** Keeps the old ring. The node that was joining is removed, unless the change is postponed. */
     private Membership rollBackChange() {
+        if (postponedChange != null && isSteppingBack()) {
+            return endChange(
+                    postponedChange.withNewcomer(ring), List.of(), postponedChange.targetRing());
+        }
         NodeId joiningNode = joiningNode();
         return endChange(
                 ring,
@@ -328,8 +472,17 @@ public record Membership(
                 newEpoch,
                 finalRing.withEpoch(newEpoch),
                 null,
+                postponedChange == null || departedMembers.isEmpty()
+                        ? postponedChange
+                        : retarget(postponedChange, finalRing),
                 newFormerMembers,
                 newPendingDrops,
                 missedChanges.afterChange());
+    }
+
+    /** Only a join stays postponed while members depart, and that applies to any ring. */
+    private static PostponedChange retarget(PostponedChange join, Ring ring) {
+        return new PostponedChange(
+                join.change(), true, join.change().appliedTo(join.withoutNewcomer(ring)));
     }
 }

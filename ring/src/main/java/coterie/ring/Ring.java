@@ -173,6 +173,18 @@ public final class Ring {
         return new Ring(epoch, members, regions);
     }
 
+    /** Adds the node with weight 0. Unlike {@link #next}, this never moves a partition. */
+    Ring withStandby(Member member) {
+        List<Member> all = new ArrayList<>(members());
+        all.add(member.withWeight(0));
+        return ofRegions(epoch, all, ownersByRegion());
+    }
+
+    Ring withoutStandby(NodeId id) {
+        List<Member> rest = members().stream().filter(member -> !member.id().equals(id)).toList();
+        return ofRegions(epoch, rest, ownersByRegion());
+    }
+
     public Ring withEpoch(Epoch newEpoch) {
         return epoch.equals(newEpoch) ? this : new Ring(newEpoch, this);
     }

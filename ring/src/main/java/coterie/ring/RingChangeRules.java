@@ -37,6 +37,17 @@ final class RingChangeRules {
                             + describe(inProgress.change())
                             + "); wait for it to finish, or cancel it");
         }
+        // A change may wait for the very member that is to be removed.
+        PostponedChange postponed = membership.postponedChange();
+        if (postponed != null
+                && !(change.treatsDepartingAsDead()
+                        && (postponed.change() instanceof RingChange.Join
+                                || postponed.isSupersededBy(change)))) {
+            return conflict(
+                    "a ring change is waiting ("
+                            + describe(postponed.change())
+                            + "); wait for it to finish, or cancel it");
+        }
         RingChangeRules rules = new RingChangeRules(membership, largestN);
         Rejected rejected =
                 switch (change) {

@@ -21,6 +21,9 @@ public final class ProgressText {
         if (change.cancelled()) {
             line.append(" (undone)");
         }
+        if (change.step().equals(ChangeDocument.WAITING)) {
+            line.append(", and begins by itself once its members work");
+        }
         if (progress == null) {
             return line.append(describeBlockers(change)).toString();
         }

@@ -102,12 +102,19 @@ public final class JoinHandler {
             Command command =
                     metadata.membership().states().containsKey(id)
                             ? new Command.Relocate(id, request.address())
-                            : new Command.Begin(ringChangeFor(request), request.address());
+                            : commandToAdd(ringChangeFor(request), request.address(), metadata);
             changes.propose(
                     command,
                     TIMEOUT_NANOS,
                     result -> onProposalResult(request, result, onResponse));
         }
+    }
+
+    /** The node does not run yet, so its change is postponed if all members support that. */
+    public static Command commandToAdd(
+            RingChange change, MemberAddress address, ClusterMetadata metadata) {
+        Command.Begin begin = new Command.Begin(change, address);
+        return metadata.supports(ClusterVersion.V0_11) ? new Command.Enlist(begin) : begin;
     }
 
     private static boolean isRegistered(JoinRequest request, ClusterMetadata metadata) {
@@ -242,13 +249,15 @@ public final class JoinHandler {
         }
         Rejected addressConflict = checkAddressIsFree(request, metadata);
         Rejected conflict =
-                addressConflict != null ? addressConflict : checkNoChangeInProgress(metadata);
+                addressConflict != null
+                        ? addressConflict
+                        : checkNoChangeInProgress(request, metadata);
         return conflict != null ? conflict : checkDisks(request, metadata);
     }
 
     /**
-     * The join could not finish without the sick member. If it began, writes would fail until the
-     * new node has started, because some keys would lack two replicas in the new ring.
+     * The join could not finish without the sick member. Even adding the standby would begin an
+     * epoch that the member cannot store, and it would stop serving its clients.
      */
     private @Nullable Rejected checkDisks(JoinRequest request, ClusterMetadata metadata) {
         if (!request.member().canOwnPartitions()) {
@@ -334,8 +343,13 @@ public final class JoinHandler {
         return null;
     }
 
-    private static @Nullable Rejected checkNoChangeInProgress(ClusterMetadata metadata) {
-        PendingRingChange change = metadata.membership().pendingChange();
+    /** A dead member may be replaced while another change is postponed because of it. */
+    private @Nullable Rejected checkNoChangeInProgress(
+            JoinRequest request, ClusterMetadata metadata) {
+        PendingRingChange change =
+                ringChangeFor(request).treatsDepartingAsDead()
+                        ? metadata.membership().pendingChange()
+                        : metadata.membership().currentOrNextChange();
         return change == null
                 ? null
                 : new Rejected(

@@ -60,6 +60,7 @@ public final class RingController {
     private final LeaseRenewal renewal;
     private final LeaseGrantor grantor;
     private final RingChangeDriver driver;
+    private final ChangeGuard guard;
     private final ReportedClock reportedClock;
     private final RegionClock regionClock;
     private final long idleTickNanos;
@@ -94,6 +95,7 @@ public final class RingController {
         PendingReplicaCounts pendingReplicas = new PendingReplicaCounts();
         this.grantor = new LeaseGrantor(leaseTerm, nowNanos, pendingReplicas);
         this.driver = new RingChangeDriver(pendingReplicas);
+        this.guard = new ChangeGuard(port);
         this.reportedClock = new ReportedClock(environment, port.clock());
         this.regionClock = new RegionClock(self, environment, port.clock(), reportedClock);
         this.idleTickNanos =
@@ -186,6 +188,7 @@ public final class RingController {
             epochSinceNanos = environment.nanos();
             isBootstrapping = false;
         }
+        guard.onMetadataChanged(state.membership(), environment.nanos());
         ticker.wakeIfBusy();
     }
 
@@ -195,6 +198,7 @@ public final class RingController {
         searchForLeaderIfDue();
         ClusterMetadata state = metadataLog.state();
         if (state != null) {
+            guard.tick(state, environment.nanos());
             regionClock.tick(state.membership(), leaseTerm.nanos());
             if (state.needsMigration()) {
                 migrate(state);
@@ -254,7 +258,7 @@ public final class RingController {
     }
 
     private boolean hasPendingRingWork(Membership membership) {
-        return membership.pendingChange() != null || membership.pendingDrops().containsKey(self);
+        return membership.hasChange() || membership.pendingDrops().containsKey(self);
     }
 
     private void updateReachability() {
@@ -291,7 +295,11 @@ public final class RingController {
                 // make it a voter.
                 metadataLog.catchUp(leader);
             }
-            environment.send(leader, reportedClock.addTo(report));
+            environment.send(
+                    leader,
+                    reportedClock
+                            .addTo(report)
+                            .withUnreachableNewcomers(guard.unreachableNewcomers(state)));
         }
     }
 
@@ -303,6 +311,7 @@ public final class RingController {
         ClusterMetadata state = metadataLog.state();
         if (state != null && state.membership().states().containsKey(from)) {
             grantor.onReport(from, report, environment.nanos());
+            guard.onReport(from, report);
             members.onReport(from, environment.nanos());
             metadataLog.confirmLeadership();
         }
@@ -350,18 +359,20 @@ public final class RingController {
         Command command = driver.nextCommand(membership, isEpochAdopted, grantor.transfers());
         boolean isDue =
                 command != null
-                        && !wouldRemoveVoter(command, membership)
                         && (!(command instanceof Command.Advance)
                                 || StrongReplicaReadiness.isReady(state, grantor.transfers()));
+        Command guarding = guard.nextCommand(state, environment.nanos());
         Command setLease = leaseTerm.commandIfDue(state, isEpochAdopted);
-        if (command != null && isDue) {
+        if (guarding != null) {
+            propose(guarding);
+        } else if (command != null && isDue && !wouldRemoveVoter(command, membership)) {
             propose(command);
         } else if (setLease != null) {
             propose(setLease);
         } else if (isUpgradeDue(state)) {
             propose(new Command.Upgrade(ClusterVersion.LATEST, membership.epoch()));
         }
-        updateVoters(membership);
+        updateVoters(membership, isDue && guarding == null);
     }
 
     private boolean isUpgradeDue(ClusterMetadata state) {
@@ -400,14 +411,15 @@ public final class RingController {
         };
     }
 
-    private void updateVoters(Membership membership) {
+    private void updateVoters(Membership membership, boolean isStepDue) {
         long nowNanos = environment.nanos();
         if (nowNanos - votersProposedNanos < PROPOSAL_TIMEOUT_NANOS
                 || (membership.pendingChange() == null && members.isSickDiskInEveryMajority())) {
             return;
         }
         Voters newVoters =
-                VoterSelector.selectIfChanged(membership, metadataLog.voters(), maxVoters, members);
+                VoterSelector.selectIfChanged(
+                        membership, metadataLog.voters(), maxVoters, members, isStepDue);
         if (newVoters != null) {
             votersProposedNanos = nowNanos;
             metadataLog.proposeVoters(newVoters, PROPOSAL_TIMEOUT_NANOS);

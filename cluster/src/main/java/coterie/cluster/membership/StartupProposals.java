@@ -49,7 +49,7 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
         propose(
                 _ -> new Command.SetMember(self, null, zone),
                 isSet,
-                state -> state.membership().pendingChange() == null);
+                state -> !state.membership().hasChange());
     }
 
     /** Another cluster may have the same initial members, so the leader proposes a random id. */

@@ -7,6 +7,7 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.PendingRingChange.Step;
+import coterie.ring.PostponedChange;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * largest odd number available, spread over regions and then over zones. A leaving voter is
  * replaced before the ring change ends. A voter that has long been unreachable is replaced if a
  * healthy member is available, unless that would move the majority to another region.
+ *
+ * <p>The log must outlast the loss of all standbys and one other voter. Further standbys therefore
+ * vote only in place of failed members.
  */
 final class VoterSelector {
 
@@ -46,8 +51,11 @@ final class VoterSelector {
     private final Voters currentVoters;
     private final MemberHealth health;
     private final List<String> regions;
+    private final boolean mayHandOverSeats;
 
-    private VoterSelector(Membership membership, Voters currentVoters, MemberHealth health) {
+    private VoterSelector(
+            Membership membership, Voters currentVoters, MemberHealth health, boolean isStepDue) {
+        this.mayHandOverSeats = isStepDue || membership.newcomers().isEmpty();
         this.membership = membership;
         this.currentVoters = currentVoters;
         this.health = health;
@@ -58,13 +66,19 @@ final class VoterSelector {
      * Returns a new voter set, or null if the current set is adequate or cannot be improved yet.
      *
      * @param maxVoters the configured number of voters, which is odd
+     * @param isStepDue whether the next step of a ring change waits for nothing but the voters
      */
     static @Nullable Voters selectIfChanged(
-            Membership membership, Voters currentVoters, int maxVoters, MemberHealth health) {
+            Membership membership,
+            Voters currentVoters,
+            int maxVoters,
+            MemberHealth health,
+            boolean isStepDue) {
         if (currentVoters.isBootstrapping()) {
             return null;
         }
-        Voters newVoters = new VoterSelector(membership, currentVoters, health).select(maxVoters);
+        Voters newVoters =
+                new VoterSelector(membership, currentVoters, health, isStepDue).select(maxVoters);
         return newVoters == null || newVoters.equals(currentVoters) ? null : newVoters;
     }
 
@@ -86,26 +100,50 @@ final class VoterSelector {
             }
         }
         int size =
-                largestOdd(
-                        Math.min(
-                                maxVoters,
-                                healthyVoters.size() + failedVoters.size() + candidates.size()));
+                size(
+                        maxVoters,
+                        Stream.of(healthyVoters, failedVoters, candidates)
+                                .flatMap(List::stream)
+                                .toList());
         candidates.removeIf(member ->
                 !health.isReachable(member)
                         || health.incarnationOf(member) == Voters.UNKNOWN_INCARNATION);
         List<NodeId> chosen = new ArrayList<>();
+        Predicate<NodeId> hasSeat =
+                member ->
+                        !isStandby(member)
+                                || chosen.stream().filter(this::isStandby).count() < size / 2 - 1;
+        Predicate<NodeId> keepsMajority = member -> !movesMajority(member, chosen, size);
+        addAcrossZones(chosen, healthyVoters, size, hasSeat);
+        addAcrossZones(chosen, candidates, size, hasSeat.and(keepsMajority));
         addAcrossZones(chosen, healthyVoters, size, _ -> true);
-        addAcrossZones(chosen, candidates, size, member -> !movesMajority(member, chosen, size));
+        addAcrossZones(chosen, candidates, size, keepsMajority);
         addAcrossZones(chosen, failedVoters, size, _ -> true);
         addAcrossZones(chosen, candidates, size, _ -> true);
         if (chosen.size() != size || size == 0) {
             return null;
         }
+        candidates.removeIf(hasSeat.negate());
         if (new TreeSet<>(chosen).equals(new TreeSet<>(currentVoters.nodes()))
                 && !moveVoterToEarlierSeat(chosen, candidates)) {
             moveVoterOutOfMajorityZone(chosen, candidates);
         }
         return voters(chosen);
+    }
+
+    /** Two members get a standby as a third voter, with which the log survives any one failure. */
+    private int size(int maxVoters, List<NodeId> eligible) {
+        long owners = eligible.stream().filter(member -> !isStandby(member)).count();
+        int size = largestOdd(Math.min(maxVoters, eligible.size()));
+        while (size > 1 && owners < (size == 3 ? 2 : size / 2 + 2)) {
+            size -= 2;
+        }
+        return size;
+    }
+
+    /** A newcomer counts as a standby until its ring change has ended. */
+    private boolean isStandby(NodeId node) {
+        return !membership.ring().member(node).map(Member::canOwnPartitions).orElse(false);
     }
 
     /**
@@ -183,17 +221,24 @@ final class VoterSelector {
     }
 
     /**
-     * Joining members replace departing members as voters only in the switch step of a ring change.
-     * Before that step, a join may still be cancelled, and excluding departing members would leave
-     * the cluster short of voters for a long time. Cancelling the change reverses the replacement.
+     * Joining members replace departing members as voters only at the end of a ring change. Until
+     * then the leader must be able to step back without them. Cancelling the change reverses the
+     * replacement. A node whose change is postponed does not vote, because a cancellation removes
+     * it at once.
      */
     private boolean isEligible(NodeId member, MemberState state) {
         PendingRingChange change = membership.pendingChange();
+        PostponedChange postponed = membership.postponedChange();
         boolean isSwitching = change != null && change.step() == Step.SWITCH;
+        boolean isVoter = currentVoters.contains(member);
+        if (postponed != null && member.equals(postponed.newcomer())) {
+            return false;
+        }
         return switch (state) {
             case ACTIVE, STANDBY, JOINING ->
-                    isSwitching || membership.ring().member(member).isPresent();
-            case LEAVING, REMOVED -> !isSwitching;
+                    membership.ring().member(member).isPresent()
+                            || (isSwitching && (mayHandOverSeats || isVoter));
+            case LEAVING, REMOVED -> !isSwitching || (!mayHandOverSeats && isVoter);
         };
     }
 

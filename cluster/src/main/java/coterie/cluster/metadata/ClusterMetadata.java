@@ -10,6 +10,7 @@ import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
+import coterie.ring.PostponedChange;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
@@ -226,7 +227,14 @@ public record ClusterMetadata(
     /** Only for metadata that needs no migration. */
     public CommandResult apply(Command command) {
         return switch (command) {
-            case Command.Begin begin -> beginRingChange(begin);
+            case Command.Begin begin -> beginRingChange(begin.change(), addressesWith(begin));
+            case Command.Enlist(Command.Begin begin) ->
+                    applyRingChangeResult(
+                            membership.postpone(begin.change(), largestN()), addressesWith(begin));
+            case Command.StepBack(Epoch from) ->
+                    from.equals(membership.epoch())
+                            ? with(membership.stepBack(), addresses)
+                            : unchanged();
             case Command.SetMember set -> changeWeightsOrZones(List.of(set));
             case Command.SetMembers set -> changeWeightsOrZones(set.each());
             case Command.SetLease set -> set(set);
@@ -282,14 +290,14 @@ public record ClusterMetadata(
                 : new CommandResult(changed(copy -> copy.id = proposedId), null);
     }
 
-    private CommandResult beginRingChange(Command.Begin begin) {
+    private SortedMap<NodeId, MemberAddress> addressesWith(Command.Begin begin) {
         MemberAddress address = begin.address();
         SortedMap<NodeId, MemberAddress> newAddresses = addresses;
         if (address != null) {
             newAddresses = new TreeMap<>(addresses);
             newAddresses.putIfAbsent(begin.change().subject(), address);
         }
-        return beginRingChange(begin.change(), newAddresses);
+        return newAddresses;
     }
 
     private CommandResult beginRingChange(
@@ -361,8 +369,11 @@ public record ClusterMetadata(
 
     private CommandResult advanceRingChange(Command.Advance advance) {
         PendingRingChange pending = membership.pendingChange();
-        if (pending == null || !advance.from().equals(membership.epoch())) {
+        if (!membership.hasChange() || !advance.from().equals(membership.epoch())) {
             return unchanged();
+        }
+        if (pending == null) {
+            return with(membership.resume(largestN()), addresses);
         }
         boolean isSwitch = pending.step() == PendingRingChange.Step.BEGIN && !pending.isCancelled();
         return with(isSwitch ? losses.afterGivingUp(pending.deadMembers(), this) : losses)
@@ -382,6 +393,10 @@ public record ClusterMetadata(
 
     ClusterMetadata sloppyByDefault() {
         return changed(copy -> copy.isSloppyByDefault = true);
+    }
+
+    ClusterMetadata with(PostponedChange postponed) {
+        return changed(copy -> copy.membership = membership.with(membership.ring(), postponed));
     }
 
     public ClusterMetadata with(MissedChanges missed) {

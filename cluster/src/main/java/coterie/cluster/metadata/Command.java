@@ -23,6 +23,20 @@ public sealed interface Command {
     record Begin(RingChange change, @Nullable MemberAddress address) implements Command {}
 
     /**
+     * Adds a node as a standby, and postpones the change that gives it partitions. It requires
+     * {@link ClusterVersion#V0_11}.
+     */
+    record Enlist(Begin begin) implements Command {}
+
+    /**
+     * Returns to the old ring, and postpones the change in progress. It requires {@link
+     * ClusterVersion#V0_11}.
+     *
+     * @param from the epoch that is to end; if it has ended, the command does nothing
+     */
+    record StepBack(Epoch from) implements Command {}
+
+    /**
      * Begins a ring change that sets a member's weight, zone or both. An omitted attribute keeps
      * the value that it has when the command is applied, because the proposer's view may be stale.
      *
@@ -106,13 +120,13 @@ public sealed interface Command {
     record HintsDrained(Epoch at) implements Command {}
 
     /**
-     * Takes the next step of the ring change in progress.
+     * Takes the next step of the ring change in progress, or else begins the postponed one.
      *
      * @param from the epoch that is to end; if it has ended, the command does nothing
      */
     record Advance(Epoch from) implements Command {}
 
-    /** Cancels the ring change in progress. */
+    /** Cancels the ring change in progress, or else the postponed one. */
     record Cancel() implements Command {}
 
     /** A command about {@link MissedChanges}. */

@@ -7,6 +7,7 @@ import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.PendingRingChange;
+import coterie.ring.PostponedChange;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.storage.binary.Input;
@@ -55,12 +56,13 @@ public final class MembershipCodec {
                 });
     }
 
-    /** The missed changes are at the end of the cluster metadata. */
+    /** The missed changes and the postponed change are at the end of the cluster metadata. */
     public static Membership readMembership(Input in) throws MalformedException {
         return new Membership(
                 readEpoch(in),
                 readRing(in),
                 in.u8() == 0 ? null : readPendingChange(in),
+                null,
                 readFormerMembers(in),
                 readPendingDrops(in),
                 MissedChanges.NONE);
@@ -73,6 +75,16 @@ public final class MembershipCodec {
                 MetadataCodec.byOrdinal(List.of(PendingRingChange.Step.values()), in.u8()),
                 readFlag(in),
                 readRing(in));
+    }
+
+    static void put(Output out, PostponedChange postponed) {
+        put(out, postponed.change());
+        put(out, postponed.addsSubject());
+        put(out, postponed.targetRing());
+    }
+
+    static PostponedChange readPostponedChange(Input in) throws MalformedException {
+        return new PostponedChange(readChange(in), readFlag(in), readRing(in));
     }
 
     private static SortedSet<NodeId> readFormerMembers(Input in) throws MalformedException {

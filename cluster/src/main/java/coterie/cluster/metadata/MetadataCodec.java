@@ -4,6 +4,7 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PostponedChange;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -57,6 +58,11 @@ public final class MetadataCodec {
     private static final int BEGIN_EPOCH = 27;
     private static final int SET_DIRECTORY = 28;
     private static final int HINTS_DRAINED = 35;
+    private static final int ENLIST = 36;
+    private static final int STEP_BACK = 37;
+
+    private static final int SLOPPY_FLAG = 1;
+    private static final int POSTPONED_FLAG = 2;
 
     private MetadataCodec() {}
 
@@ -76,7 +82,13 @@ public final class MetadataCodec {
         state.directories().encode(out);
         RangeLossesCodec.put(out, state.losses());
         MissedChangesCodec.put(out, state.membership().missedChanges());
-        out.u8(state.isSloppyByDefault() ? 1 : 0);
+        PostponedChange postponed = state.membership().postponedChange();
+        out.u8(
+                (state.isSloppyByDefault() ? SLOPPY_FLAG : 0)
+                        | (postponed == null ? 0 : POSTPONED_FLAG));
+        if (postponed != null) {
+            MembershipCodec.put(out, postponed);
+        }
         return out.toBytes();
     }
 
@@ -108,8 +120,12 @@ public final class MetadataCodec {
                                     ClusterVersion.ofMetadataFormat(format),
                                     false)
                             .with(MissedChangesCodec.read(in));
-            if (in.u8() != 0) {
+            int flags = in.u8();
+            if ((flags & SLOPPY_FLAG) != 0) {
                 state = state.sloppyByDefault();
+            }
+            if ((flags & POSTPONED_FLAG) != 0) {
+                state = state.with(MembershipCodec.readPostponedChange(in));
             }
             checkEnd(in);
             return state;
@@ -166,6 +182,14 @@ public final class MetadataCodec {
             case Command.Begin begin -> {
                 out.u8(BEGIN);
                 put(out, begin);
+            }
+            case Command.Enlist enlist -> {
+                out.u8(ENLIST);
+                put(out, enlist.begin());
+            }
+            case Command.StepBack stepBack -> {
+                out.u8(STEP_BACK);
+                MembershipCodec.put(out, stepBack.from());
             }
             case Command.SetMember set -> {
                 out.u8(SET_MEMBER);
@@ -251,9 +275,9 @@ public final class MetadataCodec {
     private static Command readCommand(Input in) throws MalformedException {
         int kind = in.u8();
         return switch (kind) {
-            case BEGIN ->
-                    new Command.Begin(
-                            MembershipCodec.readChange(in), in.u8() == 0 ? null : readAddress(in));
+            case BEGIN -> readBegin(in);
+            case ENLIST -> new Command.Enlist(readBegin(in));
+            case STEP_BACK -> new Command.StepBack(MembershipCodec.readEpoch(in));
             case ADVANCE -> new Command.Advance(MembershipCodec.readEpoch(in));
             case CANCEL -> new Command.Cancel();
             case SET_BUCKET, SET_BUCKET_CLEARING_EARLIER_N ->
@@ -302,6 +326,11 @@ public final class MetadataCodec {
             case REVOKE_CREDENTIAL -> new Command.RevokeCredential(in.text());
             default -> throw new MalformedException("command " + kind + " is unknown");
         };
+    }
+
+    private static Command.Begin readBegin(Input in) throws MalformedException {
+        return new Command.Begin(
+                MembershipCodec.readChange(in), in.u8() == 0 ? null : readAddress(in));
     }
 
     private static void put(Output out, Command.Begin begin) {

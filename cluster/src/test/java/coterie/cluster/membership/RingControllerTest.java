@@ -10,6 +10,7 @@ import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.HostPort;
 import coterie.cluster.metadata.LeaseMetadata;
 import coterie.cluster.metadata.MemberAddress;
+import coterie.consensus.Voters;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -247,6 +248,15 @@ class RingControllerTest {
         cluster.advanceNanos(SECOND);
         cluster.startAndCatchUp(N4, N2);
         cluster.advanceNanos(60 * SECOND);
+        assertThat(cluster.node(N1).metadataLog.view().voters()).containsExactly(N1, N2, N3);
+        // The leader does this only just before the last step.
+        MetadataLog log = cluster.node(cluster.node(N1).metadataLog.view().leader()).metadataLog;
+        Voters replaced = Voters.EMPTY;
+        for (NodeId voter : List.of(N1, N2)) {
+            replaced = replaced.with(voter, log.voters().incarnationOf(voter));
+        }
+        log.proposeVoters(replaced.with(N4, log.incarnationOf(N4)), 5 * SECOND);
+        cluster.advanceNanos(30 * SECOND);
         assertThat(cluster.node(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
 
         cluster.crash(N3);

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -138,7 +139,7 @@ class VoterSelectorTest {
     }
 
     private @Nullable List<NodeId> selectVoters(Membership membership, Voters currentVoters) {
-        Voters selected = VoterSelector.selectIfChanged(membership, currentVoters, 5, health);
+        Voters selected = VoterSelector.selectIfChanged(membership, currentVoters, 5, health, true);
         return selected == null ? null : selected.nodes();
     }
 
@@ -160,8 +161,40 @@ class VoterSelectorTest {
                                 membersInZones("a", "a", "a", "a", "a"),
                                 voters(1, 2, 3),
                                 3,
-                                health))
+                                health,
+                                true))
                 .isNull();
+    }
+
+    private static Membership withStandbys(int owners, int standbys) {
+        return Membership.initial(
+                Ring.initial(
+                        IntStream.rangeClosed(1, owners + standbys)
+                                .mapToObj(i -> Member.of(node(i)).withWeight(i <= owners ? 1 : 0))
+                                .toList(),
+                        8));
+    }
+
+    @Test
+    void logOutlastsTheLossOfAllStandbysAndOneMember() {
+        assertThat(selectVoters(withStandbys(1, 2), voters(1))).isNull();
+        assertThat(selectVoters(withStandbys(2, 3), voters(1))).hasSize(3);
+        assertThat(selectVoters(withStandbys(3, 2), voters(1, 2, 3))).isNull();
+        assertThat(selectVoters(withStandbys(4, 2), voters(1, 2, 3)))
+                .containsExactly(node(1), node(2), node(3), node(4), node(5));
+    }
+
+    @Test
+    void standbyVotesForAFailedMemberUntilItReturns() {
+        longUnreachable.add(node(3));
+        assertThat(selectVoters(withStandbys(3, 1), voters(1, 2, 3)))
+                .containsExactly(node(1), node(2), node(4));
+        assertThat(selectVoters(withStandbys(3, 1), voters(1, 2, 4))).isNull();
+
+        longUnreachable.clear();
+
+        assertThat(selectVoters(withStandbys(3, 1), voters(1, 2, 4)))
+                .containsExactly(node(1), node(2), node(3));
     }
 
     @Test
@@ -170,7 +203,7 @@ class VoterSelectorTest {
                 .containsExactly(node(1), node(2), node(3), node(4), node(5));
         Voters selected =
                 VoterSelector.selectIfChanged(
-                        membersInZones("a", "a", "a", "b", "c"), voters(1), 3, health);
+                        membersInZones("a", "a", "a", "b", "c"), voters(1), 3, health, true);
         assertThat(selected).isNotNull();
         assertThat(selected.nodes()).containsExactly(node(1), node(4), node(5));
     }
@@ -178,7 +211,8 @@ class VoterSelectorTest {
     @Test
     void existingVotersKeepIncarnationAndNewVotersUseReportedIncarnation() {
         Voters selected =
-                VoterSelector.selectIfChanged(membersInZones("a", "a", "a"), voters(2), 3, health);
+                VoterSelector.selectIfChanged(
+                        membersInZones("a", "a", "a"), voters(2), 3, health, true);
         assertThat(selected).isNotNull();
         assertThat(selected.incarnationOf(node(2))).isEqualTo(2);
         assertThat(selected.incarnationOf(node(3))).isEqualTo(health.incarnationOf(node(3)));

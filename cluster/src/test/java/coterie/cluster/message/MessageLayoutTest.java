@@ -56,6 +56,7 @@ import coterie.storage.version.Value;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -394,6 +395,14 @@ class MessageLayoutTest {
                         + "01"
                         + running;
         assertLayout(new RingReport(0xAB, transfers), "a1" + header + "00000000000000ab" + body);
+        assertLayout(
+                new RingReport(0xAB, transfers).withUnreachableNewcomers(Set.of(new NodeId("n4"))),
+                "a1"
+                        + header
+                        + "00000000000000ab"
+                        + body
+                        + "8000000000000000".repeat(2)
+                        + "0101026e34");
         assertLayout(
                 new RingReport(0xAB, transfers, 1L << 40, Value.NO_TIME),
                 "a1" + header + "00000000000000ab" + body + "0000010000000000");

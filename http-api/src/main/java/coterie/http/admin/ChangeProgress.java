@@ -10,6 +10,7 @@ import coterie.http.protocol.Json;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
 import coterie.ring.PendingRingChange;
+import coterie.ring.PostponedChange;
 import coterie.telemetry.Meters;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,28 +46,40 @@ public final class ChangeProgress {
             return null;
         }
         boolean isCancelled = active.change().isCancelled();
+        boolean isWaiting = isWaiting(active.membership());
         return new ChangeDocument.InProgress(
                 ChangeDocument.of(active.change().change()),
-                RingPlan.step(active.membership()),
+                isWaiting ? ChangeDocument.WAITING : RingPlan.step(active.membership()),
                 isCancelled,
-                isCancelled ? null : active.step().document(nanoClock.getAsLong()),
+                isCancelled || isWaiting ? null : active.step().document(nanoClock.getAsLong()),
                 blockers(active.step()));
+    }
+
+    private static boolean isWaiting(Membership membership) {
+        return membership.pendingChange() == null || membership.isSteppingBack();
     }
 
     /** Merges in the leader's latest report. Progress never decreases within a step. */
     private synchronized @Nullable ActiveChange activeChange() {
         ClusterMetadata metadata = cluster.metadata();
         Membership membership = metadata.membership();
-        PendingRingChange change = membership.pendingChange();
+        PostponedChange postponed = membership.postponedChange();
+        PendingRingChange change =
+                postponed != null && isWaiting(membership)
+                        ? postponed.begun()
+                        : membership.pendingChange();
         if (change == null) {
             return null;
         }
         StepProgress step = latest;
-        if (step == null || !step.epoch().equals(membership.epoch())) {
+        // Cancelling a step back begins no epoch.
+        if (step == null || !step.epoch().equals(membership.epoch()) || change.isCancelled()) {
             step = StepProgress.initial(metadata, change);
         }
         TransferStatus reported = cluster.ringChangeProgress();
-        if (reported != null && reported.epoch().equals(membership.epoch())) {
+        if (reported != null
+                && reported.epoch().equals(membership.epoch())
+                && !isWaiting(membership)) {
             step = step.withReport(reported, nanoClock.getAsLong());
         }
         latest = step;
@@ -129,8 +142,8 @@ public final class ChangeProgress {
                 () -> cluster.topology().epoch().value());
         meters.gauge(
                 "coterie.change.under.way",
-                "1 while the ring changes",
-                () -> cluster.metadata().membership().pendingChange() == null ? 0 : 1);
+                "1 while a ring change is in progress or waits",
+                () -> cluster.metadata().membership().hasChange() ? 1 : 0);
         meters.gauge(
                 "coterie.change.copies.left",
                 "Replicas in the cluster that remain to be copied and verified",

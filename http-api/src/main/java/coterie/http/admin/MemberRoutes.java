@@ -274,7 +274,10 @@ public final class MemberRoutes {
                     ClusterMetadata before = cluster.metadata();
                     PendingRingChange pending = before.membership().pendingChange();
                     if (pending == null || pending.isCancelled()) {
-                        throw RequestRejectedException.conflict("no ring change is in progress");
+                        throw RequestRejectedException.conflict(
+                                before.membership().postponedChange() == null
+                                        ? "no ring change is in progress"
+                                        : "the ring change has not begun, and waits only for members that it cannot do without");
                     }
                     proposeOrDryRun(
                             exchange,

@@ -22,10 +22,12 @@ final class RingPlan {
 
     private RingPlan() {}
 
-    /** The name of the current step of the ring change, or "settled" if there is none. */
+    /** The current step of the ring change, "waiting" if it is postponed, or else "settled". */
     static String step(Membership membership) {
         PendingRingChange pendingChange = membership.pendingChange();
-        return pendingChange == null ? "settled" : Json.enumLabel(pendingChange.step());
+        return pendingChange != null
+                ? Json.enumLabel(pendingChange.step())
+                : membership.hasChange() ? ChangeDocument.WAITING : "settled";
     }
 
     /**
@@ -71,7 +73,7 @@ final class RingPlan {
 
     /** A cancellation moves nothing, because the previous owners still have their partitions. */
     static PlanDocument ofCancellation(ClusterMetadata before, ClusterMetadata after) {
-        PendingRingChange cancelled = before.membership().pendingChange();
+        PendingRingChange cancelled = before.membership().currentOrNextChange();
         ChangeDocument change = cancelled == null ? null : ChangeDocument.of(cancelled.change());
         Membership membership = after.membership();
         return new PlanDocument(

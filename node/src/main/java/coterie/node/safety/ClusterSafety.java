@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Assesses the cluster from its members' reports. The verdict is that of the worst finding. */
@@ -91,6 +92,9 @@ public final class ClusterSafety {
         this.partitions = ring.partitioner().all().stream().map(this::partition).toList();
         if (ring.hasSeveralRegions()) {
             ring.regions().forEach(this::checkRegion);
+        }
+        if (change != null && removed.isEmpty()) {
+            checkTargetRing(change.targetRing());
         }
         replicaCounts.forEach(this::checkReplicaCount);
         checkRaisedBuckets();
@@ -244,6 +248,27 @@ public final class ClusterSafety {
         removed.forEach(missing::remove);
         if (withoutMajority > 0) {
             findings.add(new Finding.NoMajority(n, withoutMajority, List.copyOf(missing)));
+        }
+    }
+
+    private void checkTargetRing(Ring target) {
+        Set<PartitionId> stopped = new TreeSet<>();
+        Set<NodeId> missing = new TreeSet<>();
+        for (PartitionId id : target.partitioner().all()) {
+            Predicate<NodeId> hasFailed = node -> isMissing(node) || cannotStore(node, id);
+            for (int n : replicaCounts) {
+                List<NodeId> before = membership.ring().preferenceList(id, n).primaries();
+                List<NodeId> after = target.preferenceList(id, n).primaries();
+                List<NodeId> failed = after.stream().filter(hasFailed).toList();
+                if (2 * failed.size() >= after.size()
+                        && 2 * before.stream().filter(hasFailed).count() < before.size()) {
+                    stopped.add(id);
+                    missing.addAll(failed);
+                }
+            }
+        }
+        if (!stopped.isEmpty()) {
+            findings.add(new Finding.StoppedByChange(stopped.size(), List.copyOf(missing)));
         }
     }
 

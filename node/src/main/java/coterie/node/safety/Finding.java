@@ -45,6 +45,14 @@ public sealed interface Finding {
         }
     }
 
+    /** Partitions have a majority in the old ring of a change, but not in the new one. */
+    record StoppedByChange(int partitions, List<NodeId> missing) implements Finding {
+        @Override
+        public Verdict verdict() {
+            return Verdict.AT_RISK;
+        }
+    }
+
     /** A member has reported a fault. */
     record Reported(NodeId member, MemberFault fault) implements Finding {
         @Override

@@ -415,4 +415,17 @@ class ClusterSafetyTest {
         replicaCounts.add(4);
         assertVerdict(Verdict.DEGRADED, new Finding.Unverified(N2, 1));
     }
+
+    @Test
+    void changeWhoseNewRingLacksAMajorityIsNamedAsTheCauseOfFailures() {
+        begin(new RingChange.Join(Member.of(id("new"))));
+        fail(id("new"), ReplicaState.UNREACHABLE);
+        assertThat(assess().findings()).noneMatch(Finding.StoppedByChange.class::isInstance);
+
+        fail(id("n1"), ReplicaState.UNREACHABLE);
+
+        assertThat(assess().verdict()).isEqualTo(Verdict.AT_RISK);
+        assertThat(((Finding.StoppedByChange) assess().findings().getFirst()).missing())
+                .containsExactly(id("n1"), id("new"));
+    }
 }

@@ -40,7 +40,7 @@ final class RegionActivation {
                             .map(Member::id)
                             .map(id -> new Command.SetMember(id, 1, null))
                             .toList();
-            if (!weights.isEmpty() && membership.pendingChange() == null) {
+            if (!weights.isEmpty() && !membership.hasChange()) {
                 CompletableFuture<Object> result = new CompletableFuture<>();
                 nodes.getFirst()
                         .propose(

@@ -9,6 +9,7 @@ import coterie.ring.Membership;
 import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
+import coterie.ring.PostponedChange;
 import coterie.ring.RingChange;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -111,7 +112,8 @@ final class MetadataLines {
         }
         if (isNext && previous != null && pending == null) {
             boolean isComplete = previous.step() == PendingRingChange.Step.SWITCH;
-            facts.add(name(previous.change()) + (isComplete ? " is complete" : " is cancelled"));
+            String undone = to.hasChange() ? " is undone" : " is cancelled";
+            facts.add(name(previous.change()) + (isComplete ? " is complete" : undone));
         } else {
             to.ring().members().stream()
                     .filter(member -> !from.ring().members().contains(member))
@@ -121,6 +123,10 @@ final class MetadataLines {
                     .forEach(member -> facts.add(member + " is no longer a member"));
         }
         facts.add(pending == null ? "the members are " + to.states().keySet() : step(pending));
+        PostponedChange postponed = to.postponedChange();
+        if (postponed != null) {
+            facts.add(name(postponed.change()) + " waits until its members work");
+        }
         return "ring epoch " + to.epoch() + ": " + String.join("; ", facts);
     }
 

@@ -1,5 +1,6 @@
 package coterie.simulator.run;
 
+import coterie.cluster.membership.JoinHandler;
 import coterie.cluster.membership.log.ProposalResult;
 import coterie.cluster.metadata.Command;
 import coterie.ring.Membership;
@@ -90,7 +91,7 @@ public final class SimulatedOperator {
     }
 
     private boolean isRingStable() {
-        return membership().pendingChange() == null;
+        return !membership().hasChange();
     }
 
     /** Requests this change now, replacing the current attempt. */
@@ -131,7 +132,7 @@ public final class SimulatedOperator {
         tryJoinNewMachine(attempt);
         Membership membership = membership();
         boolean isApplied = isApplied(attempt.planned.change(), membership);
-        PendingRingChange inProgress = membership.pendingChange();
+        PendingRingChange inProgress = membership.currentOrNextChange();
         if (inProgress != null) {
             if (blocksRemoval(inProgress, attempt)) {
                 propose(new Command.Cancel(), _ -> {});
@@ -220,9 +221,12 @@ public final class SimulatedOperator {
         attempt.attempts++;
         Machine newMachine = attempt.planned.newMachine();
         propose(
-                new Command.Begin(
-                        attempt.planned.change(),
-                        newMachine == null ? null : SimulatedCluster.address(newMachine.id())),
+                newMachine == null
+                        ? new Command.Begin(attempt.planned.change(), null)
+                        : JoinHandler.commandToAdd(
+                                attempt.planned.change(),
+                                SimulatedCluster.address(newMachine.id()),
+                                cluster.metadataChecker().latestMetadata()),
                 result -> {
                     attempt.inFlight = false;
                     attempt.accepted |= result instanceof ProposalResult.Committed;

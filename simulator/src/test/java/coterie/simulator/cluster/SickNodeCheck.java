@@ -242,12 +242,6 @@ final class SickNodeCheck implements Interceptor {
     /** Asks as a real node does. The script alone would bypass the handler that defers a join. */
     private void requestJoin(Machine joining) {
         Runnable retry = () -> script.after(1_000, () -> requestJoin(joining));
-        // The handler accepts a join while a member is down, and clients do notice that: some keys
-        // lack two replicas until either node has started.
-        if (readyProcesses().size() < cluster.scenario().nodes().size()) {
-            retry.run();
-            return;
-        }
         NodeId id = joining.id();
         JoinRequest request =
                 new JoinRequest(
@@ -343,7 +337,7 @@ final class SickNodeCheck implements Interceptor {
                 };
         List<SimulatedProcess> ready = readyProcesses();
         return ready.size() == expectedNodes
-                && script.membership().pendingChange() == null
+                && !script.membership().hasChange()
                 && ready.stream().map(SimulatedProcess::node).allMatch(this::seesAllAsHealthy);
     }
 
