@@ -3,6 +3,7 @@ package coterie.vertx;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Context;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -16,6 +17,8 @@ import io.vertx.core.internal.http.HttpServerRequestInternal;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.core.net.impl.pkcs1.PrivateKeyParser;
 import java.security.spec.KeySpec;
+import java.util.List;
+import java.util.stream.StreamSupport;
 
 /**
  * This module's only use of Vert.x's {@code internal} and {@code impl} packages, which can change
@@ -40,6 +43,12 @@ public final class VertxInternals {
     /** Returns the next of Vert.x's event loops. */
     public static EventLoop newEventLoop(Vertx vertx) {
         return eventLoop(((VertxInternal) vertx).createEventLoopContext());
+    }
+
+    public static List<EventExecutor> eventLoops(Vertx vertx) {
+        return StreamSupport.stream(
+                        ((VertxInternal) vertx).nettyEventLoopGroup().spliterator(), false)
+                .toList();
     }
 
     /** Sets a timer that fires on the given context, whichever thread calls this. */

@@ -3,35 +3,97 @@ package coterie.http.edge;
 import coterie.cluster.membership.ClusterView;
 import coterie.http.protocol.Problem;
 import coterie.http.usage.RequestMeter;
+import coterie.node.admission.FairShares;
+import coterie.node.admission.Lane;
+import coterie.node.admission.Ticket;
+import coterie.node.admission.Work;
 import io.netty.channel.EventLoop;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Admits key requests at the rate that their event loop can sustain, and sheds the rest. */
+/** Starts each request for data when {@link FairShares} gives it its turn, or sheds it. */
 public final class AdmissionControl {
 
-    private final RequestMeter meter;
-    private final Map<EventLoop, LoadShedder> shedders = new ConcurrentHashMap<>();
+    private static final int MAX_WAITING = 8192;
 
+    /**
+     * A feed or a lock may wait for a change, and the edge cannot see when its work has ended. It
+     * counts as work for at most this long.
+     */
+    private static final long WAIT_WORK_MILLIS = 50;
+
+    private final RequestMeter meter;
     private final ClusterView cluster;
+    private final FairShares shares;
+    private final LoopDelay delay;
     private volatile LongSupplier nanoClock = System::nanoTime;
 
-    public AdmissionControl(ClusterView cluster, RequestMeter meter) {
+    /** A request's place in the queue, and then in the window. */
+    final class Turn extends Ticket {
+        private final HttpExchange exchange;
+        private final int count;
+        private final Consumer<Turn> onAdmitted;
+        private final Runnable onShed;
+
+        /** The callbacks run on the exchange's event loop. */
+        Turn(
+                HttpExchange exchange,
+                int count,
+                long knownWork,
+                long timeoutNanos,
+                boolean isContinuation,
+                Consumer<Turn> onAdmitted,
+                Runnable onShed) {
+            super(count, knownWork, timeoutNanos, isContinuation);
+            this.exchange = exchange;
+            this.count = count;
+            this.onAdmitted = onAdmitted;
+            this.onShed = onShed;
+        }
+
+        /** See {@link FairShares#end}. */
+        void end(long work) {
+            post(shares.end(this, work, nanoClock.getAsLong()));
+        }
+
+        private void proceed() {
+            if (state() == State.SHED) {
+                meter.recordShed(count);
+                onShed.run();
+            } else {
+                onAdmitted.accept(this);
+            }
+        }
+    }
+
+    AdmissionControl(ClusterView cluster, RequestMeter meter, List<EventExecutor> loops) {
         this.cluster = cluster;
         this.meter = meter;
+        this.shares = new FairShares(loops.size(), System.nanoTime());
+        this.delay =
+                new LoopDelay(
+                        loops,
+                        shares::needsTicks,
+                        delayNanos -> post(shares.tick(delayNanos, nanoClock.getAsLong())));
     }
 
     /** Replaces the clock that measures waits. For tests. */
     void setClock(LongSupplier clock) {
         nanoClock = clock;
-        shedders.clear();
+    }
+
+    public List<FairShares.Slowed> slowed() {
+        return shares.slowed();
     }
 
     /**
-     * Starts a request once its event loop has capacity, or rejects it as overloaded.
+     * Starts a request when it has its turn, or rejects it as overloaded. Its {@linkplain
+     * RequestTelemetry#setUse use} names its bucket and its kind.
      *
      * @param body released if the request is rejected, its client has disconnected, or starting it
      *     throws; null if the request has no body
@@ -42,78 +104,114 @@ public final class AdmissionControl {
             long timeoutNanos,
             @Nullable BodyReader body,
             LongConsumer onAdmitted) {
+        admitUnlessAbandoned(
+                turnOf(exchange, timeoutNanos, body, onAdmitted),
+                exchange.telemetry().bucket(),
+                exchange.telemetry().lane());
+    }
+
+    /** Starts a read of a request that counts as a watcher, or rejects it as overloaded. */
+    public void admitWatch(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted) {
+        // Each watch has one such read. The further room is for those whose clients have left.
         admit(
+                turnOf(exchange, timeoutNanos, null, onAdmitted),
+                exchange.telemetry().bucket(),
+                Lane.WAIT,
+                exchange.watchersOnNode() + MAX_WAITING);
+    }
+
+    /**
+     * Admits a batch before its body is parsed, so that rejecting it costs little. Its buckets are
+     * unknown, so all such batches of a caller share one queue.
+     *
+     * @param body see {@link #admit}
+     */
+    public void admitUnparsed(
+            HttpExchange exchange, long timeoutNanos, BodyReader body, long bytes, Runnable parse) {
+        exchange.telemetry().addWork(Work.ofBytes(bytes));
+        admitUnlessAbandoned(turnOf(exchange, timeoutNanos, body, _ -> parse.run()), "", Lane.BULK);
+    }
+
+    /** Admits a group of a batch's requests. The caller must end the turn if it starts. */
+    void admitGroup(Turn turn, String bucket) {
+        admitUnlessAbandoned(turn, bucket, Lane.BULK);
+    }
+
+    private void admitUnlessAbandoned(Turn turn, String bucket, Lane lane) {
+        if (!cluster.mayHaveBacklog()) {
+            admit(turn, bucket, lane, MAX_WAITING);
+            return;
+        }
+        // The next poll reveals a disconnect behind the request. Such a client may long have
+        // continued at another node, and its old write would undo its newer ones.
+        HttpExchange exchange = turn.exchange;
+        Runnable afterPoll =
+                () -> {
+                    if (!exchange.isDone() && exchange.client().hasUnreportedDisconnect()) {
+                        turn.onShed.run();
+                    } else {
+                        admit(turn, bucket, lane, MAX_WAITING);
+                    }
+                };
+        EventLoop loop = exchange.eventLoop();
+        loop.execute(() -> {
+            var _ = loop.schedule(() -> exchange.runGuarded(afterPoll), 1, TimeUnit.NANOSECONDS);
+        });
+    }
+
+    private void admit(Turn turn, String bucket, Lane lane, long maxWaiting) {
+        String caller = turn.exchange.telemetry().callerOrAddress();
+        long nowNanos = nanoClock.getAsLong();
+        if (shares.admit(turn, caller, bucket, lane, maxWaiting, nowNanos)
+                == Ticket.State.WAITING) {
+            post(shares.startWaiting(nowNanos));
+            delay.start();
+        } else {
+            turn.proceed();
+        }
+    }
+
+    private static void post(List<Ticket> decided) {
+        for (int i = 0; i < decided.size(); i++) {
+            Turn turn = (Turn) decided.get(i);
+            turn.exchange.runOnEventLoop(turn::proceed);
+        }
+    }
+
+    private Turn turnOf(
+            HttpExchange exchange,
+            long timeoutNanos,
+            @Nullable BodyReader body,
+            LongConsumer onAdmitted) {
+        exchange.endTurn();
+        return new Turn(
                 exchange,
                 1,
+                exchange.telemetry().work(),
                 timeoutNanos,
-                remainingNanos -> start(exchange, body, onAdmitted, remainingNanos),
+                false,
+                turn -> start(turn, body, onAdmitted),
                 () -> {
                     BodyReader.releaseIfAny(body);
                     exchange.sendProblem(Problem.overloaded());
                 });
     }
 
-    /**
-     * Admits a group of this many requests. Calls either {@code onAdmitted} or {@code onShed}, now
-     * or in a later iteration of the event loop.
-     */
-    void admit(
-            HttpExchange exchange,
-            int count,
-            long timeoutNanos,
-            LongConsumer onAdmitted,
-            Runnable onShed) {
-        LoadShedder shedder = shedderOf(exchange);
-        Runnable shed =
-                () -> {
-                    meter.recordShed(count);
-                    onShed.run();
-                };
-        if (cluster.mayHaveBacklog()) {
-            // The poll reveals a disconnect behind the request. Such a client may long have
-            // continued at another node, and its old write would undo its newer ones.
-            shedder.afterNextPoll(() -> {
-                if (!exchange.isDone() && exchange.client().hasUnreportedDisconnect()) {
-                    onShed.run();
-                } else {
-                    shedder.admit(count, timeoutNanos, onAdmitted, shed);
-                }
-            });
-        } else {
-            shedder.admit(count, timeoutNanos, onAdmitted, shed);
-        }
-    }
-
-    /** Starts a read of a request that counts as a watcher, or rejects it as overloaded. */
-    public void admitWatch(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted) {
-        shedderOf(exchange)
-                .admitWatch(
-                        exchange.watchersOnNode(),
-                        timeoutNanos,
-                        remainingNanos -> start(exchange, null, onAdmitted, remainingNanos),
-                        () -> {
-                            meter.recordShed(1);
-                            exchange.sendProblem(Problem.overloaded());
-                        });
-    }
-
-    private LoadShedder shedderOf(HttpExchange exchange) {
-        return shedders.computeIfAbsent(
-                exchange.eventLoop(), loop -> LoadShedder.of(loop, nanoClock));
-    }
-
-    private static void start(
-            HttpExchange exchange,
-            @Nullable BodyReader body,
-            LongConsumer onAdmitted,
-            long remainingNanos) {
-        if (exchange.isDone()) {
+    private static void start(Turn turn, @Nullable BodyReader body, LongConsumer onAdmitted) {
+        HttpExchange exchange = turn.exchange;
+        if (exchange.isDone() || !exchange.beginTurn(turn)) {
+            turn.end(0);
             BodyReader.releaseIfAny(body);
             exchange.abandon();
             return;
         }
+        if (exchange.telemetry().lane() == Lane.WAIT && !exchange.telemetry().isWatch()) {
+            var _ =
+                    exchange.eventLoop()
+                            .schedule(() -> turn.end(0), WAIT_WORK_MILLIS, TimeUnit.MILLISECONDS);
+        }
         try {
-            onAdmitted.accept(remainingNanos);
+            onAdmitted.accept(turn.remainingNanos());
         } catch (Throwable failure) {
             BodyReader.releaseIfAny(body);
             exchange.handleFailure(failure);

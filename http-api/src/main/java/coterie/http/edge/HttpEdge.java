@@ -27,6 +27,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.JdkSSLEngineOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import java.time.Duration;
 import java.util.List;
@@ -101,7 +102,7 @@ public final class HttpEdge {
         this.vertx = vertx;
         this.idleTimeout = limits.idleTimeout();
         this.meter = new RequestMeter(meters);
-        this.admission = new AdmissionControl(cluster, meter);
+        this.admission = new AdmissionControl(cluster, meter, VertxInternals.eventLoops(vertx));
         this.sinks =
                 new RequestTelemetry.Sinks(
                         meter,
@@ -145,6 +146,8 @@ public final class HttpEdge {
                         .setIdleTimeoutUnit(TimeUnit.MILLISECONDS);
         if (tls != null) {
             options.setSsl(true)
+                    // The key exchange would otherwise occupy the loop that renews the lease.
+                    .setSslEngineOptions(new JdkSSLEngineOptions().setUseWorkerThread(true))
                     .setUseAlpn(true)
                     .setHttp2RstFloodMaxRstFramePerWindow(MAX_RESETS_PER_WINDOW)
                     .setHttp2RstFloodWindowDuration(RESET_WINDOW_SECONDS)

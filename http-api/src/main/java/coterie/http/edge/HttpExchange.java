@@ -10,6 +10,7 @@ import coterie.http.protocol.RequestRejectedException;
 import coterie.http.protocol.ServerSentEvents;
 import coterie.http.protocol.SlicedBody;
 import coterie.http.usage.RequestMeter;
+import coterie.http.usage.UsageMeter;
 import coterie.storage.memory.HeapCost;
 import coterie.storage.memory.Quota;
 import coterie.storage.memory.Reservation;
@@ -79,6 +80,7 @@ public final class HttpExchange implements Completable<Void> {
     private @Nullable Runnable watcherCleanUp;
     private @Nullable GrantedAccess access;
     private @Nullable SlicedBody slicedBody;
+    private AdmissionControl.@Nullable Turn turn;
     private boolean hasRequestSlot;
     private boolean finished;
     private boolean hasEntityTag;
@@ -156,6 +158,32 @@ public final class HttpExchange implements Completable<Void> {
             throw new RequestRejectedException(rejection);
         }
         hasRequestSlot = true;
+    }
+
+    /** Holds the turn until the request ends. Returns false if it already has. */
+    boolean beginTurn(AdmissionControl.Turn started) {
+        turn = finished ? null : started;
+        return !finished;
+    }
+
+    boolean hasTurn() {
+        return turn != null;
+    }
+
+    /** Makes room for other requests before this one ends, because it now waits or queues again. */
+    public void endTurn() {
+        endTurn(true);
+    }
+
+    /**
+     * @param isTypical whether its work says what the next request of its lane will cost
+     */
+    void endTurn(boolean isTypical) {
+        AdmissionControl.Turn ended = turn;
+        if (ended != null) {
+            turn = null;
+            ended.end(isTypical ? telemetry.takeWork() : 0);
+        }
     }
 
     void setGrantedAccess(GrantedAccess granted) {
@@ -440,6 +468,7 @@ public final class HttpExchange implements Completable<Void> {
                 sender.quotas().watchers().release(1);
                 watcherCleanUp.run();
             }
+            endTurn(status != CLIENT_DISCONNECTED && !UsageMeter.isFailure(status));
             client.onResponded();
             telemetry.recordEnd(status);
         }

@@ -6,6 +6,7 @@ import coterie.cluster.membership.ClusterView;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.Credential;
 import coterie.cluster.status.Health;
+import coterie.console.UsageReport.Kind;
 import coterie.http.protocol.ApiOperation;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.ProblemCode;
@@ -15,6 +16,8 @@ import coterie.http.usage.RejectedUse;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.UsageMeter;
 import coterie.http.usage.Use;
+import coterie.node.admission.Lane;
+import coterie.node.admission.Work;
 import coterie.ring.Key;
 import coterie.telemetry.Logging;
 import coterie.telemetry.Spans;
@@ -72,6 +75,7 @@ public final class RequestTelemetry {
     private @Nullable RequestExplanation explanation;
     private List<Use> uses = List.of();
     private long responseBytes;
+    private long addedWork;
     private int siblingCount;
     private boolean isThrottled;
 
@@ -121,6 +125,48 @@ public final class RequestTelemetry {
 
     public void setSiblingCount(int count) {
         siblingCount = count;
+    }
+
+    /** Counts {@link Work} that the sizes of the request and its response do not show. */
+    public void addWork(long work) {
+        addedWork += work;
+    }
+
+    /** The {@link Work} that the request is known to have caused so far. */
+    long work() {
+        long bytes = responseBytes;
+        for (int i = 0; i < uses.size(); i++) {
+            bytes += uses.get(i).writtenBytes();
+        }
+        return (long) Work.REQUEST * Math.max(1, uses.size()) + Work.ofBytes(bytes) + addedWork;
+    }
+
+    /** Like {@link #work}, for a request that may take another turn. */
+    long takeWork() {
+        long work = work();
+        addedWork = 0;
+        return work;
+    }
+
+    /** Whose share of the node the request uses. */
+    String callerOrAddress() {
+        return caller == null || caller.name().equals(Credential.ANONYMOUS)
+                ? sender.address()
+                : caller.name();
+    }
+
+    /** The first bucket that the request uses, or an empty name. */
+    String bucket() {
+        return uses.isEmpty() ? "" : uses.getFirst().bucket();
+    }
+
+    Lane lane() {
+        return switch (uses.isEmpty() ? Kind.READ : uses.getFirst().kind()) {
+            case READ -> Lane.READ;
+            case WRITE -> Lane.WRITE;
+            case SCAN -> Lane.SCAN;
+            case WAIT -> Lane.WAIT;
+        };
     }
 
     /** For an API that reports overload without the status 429. */

@@ -8,6 +8,7 @@ import coterie.http.protocol.RequestRejectedException;
 import coterie.http.usage.RejectedUse;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.Use;
+import coterie.node.admission.Work;
 import coterie.ring.Key;
 import coterie.storage.memory.BatchingMailbox;
 import coterie.storage.memory.Quota;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the single-key requests of a batch or a prefix delete, and delivers their results. Limits
  * and metrics apply to each as they would to a separate HTTP request. Those that can start at the
- * same time are admitted together.
+ * same time are admitted together. If the first group is shed, so is the whole request.
  *
  * <p>Confined to the exchange's event loop.
  *
@@ -39,6 +40,9 @@ public final class Subrequests<R extends Subrequests.Result> {
      * The maximum while all of them are puts, whose results are small. More of them share a sync.
      */
     public static final int MAX_OUTSTANDING_PUTS = 128;
+
+    /** The most requests that start together. */
+    private static final int MAX_GROUP = 64;
 
     /** The properties of a result that metrics and limits need. */
     public interface Result {
@@ -107,11 +111,31 @@ public final class Subrequests<R extends Subrequests.Result> {
         private final Subrequest<R> request;
         private final int index = requestCount++;
         private @Nullable Slot nextForKey;
+        private @Nullable Group group;
         private long startedNanos;
         private @Nullable R result;
 
         Slot(Subrequest<R> request) {
             this.request = request;
+        }
+    }
+
+    /** The requests that have started in one turn, which ends with the last of them. */
+    private static final class Group {
+        private final AdmissionControl.Turn turn;
+        private int remaining;
+        private long work;
+
+        Group(AdmissionControl.Turn turn, int size) {
+            this.turn = turn;
+            this.remaining = size;
+        }
+
+        void onCompleted(long requestWork) {
+            work += requestWork;
+            if (--remaining == 0) {
+                turn.end(work);
+            }
         }
     }
 
@@ -127,9 +151,19 @@ public final class Subrequests<R extends Subrequests.Result> {
     private final Queue<Slot> startable = new ArrayDeque<>();
     private final Map<Key, Slot> lastSlotByKey = new HashMap<>();
     private final BatchingMailbox<Runnable> completions;
+
+    /**
+     * Whose share the groups use, if the request had a turn before. Otherwise their first key
+     * decides.
+     */
+    private final @Nullable String bucket;
+
     private int requestCount;
     private int runningCount;
     private int outstandingPuts;
+    private boolean isAwaitingTurn;
+    private boolean isAdvancing;
+    private boolean hasStarted;
     private boolean hasEnded;
 
     /**
@@ -149,6 +183,8 @@ public final class Subrequests<R extends Subrequests.Result> {
         this.timeoutNanos = timeoutNanos;
         this.requests = requests;
         this.sink = sink;
+        this.hasStarted = exchange.hasTurn();
+        this.bucket = hasStarted ? exchange.telemetry().bucket() : null;
         this.requestQuota = exchange.sender().quotas().requests();
         this.responseQuota = exchange.sender().quotas().bytesOut();
         this.completions = new BatchingMailbox<>(exchange::runOnEventLoop, this::completeAndResume);
@@ -156,11 +192,15 @@ public final class Subrequests<R extends Subrequests.Result> {
 
     /** Delivers the completed results and starts further requests, as far as the limits allow. */
     public void resume() {
-        if (hasEnded) {
+        if (hasEnded || isAdvancing) {
             return;
         }
         // A failure here ends the response, and the quotas are then returned below.
+        isAdvancing = true;
         exchange.runGuarded(this::advance);
+        isAdvancing = false;
+        // The first group has queued by now, so no new batch takes the room that this frees.
+        exchange.endTurn(exchange.telemetry().operation() != ApiOperation.BATCH);
         if (runningCount == 0 && (exchange.isDone() || window.isEmpty())) {
             hasEnded = true;
             window.stream().map(slot -> slot.result).forEach(this::release);
@@ -183,21 +223,96 @@ public final class Subrequests<R extends Subrequests.Result> {
         while (window.size() < windowLimit() && requests.hasNext()) {
             enqueue(new Slot(requests.next()));
         }
-        for (List<Slot> group = nextGroup(); !group.isEmpty(); group = nextGroup()) {
-            start(group);
+        boolean hasProgressed = true;
+        while (hasProgressed && !isAwaitingTurn && canDeliverResults() && !startable.isEmpty()) {
+            int before = startable.size();
+            requestTurn();
+            hasProgressed = startable.size() < before;
         }
     }
 
+    /** The group is formed only when it has its turn, so that it holds no quota while it waits. */
+    private void requestTurn() {
+        String closedReason = gate.closedReason();
+        if (closedReason != null) {
+            failNextGroup(MAX_GROUP, Problem.notReady(closedReason));
+            return;
+        }
+        int count = Math.min(MAX_GROUP, startable.size());
+        long knownWork = 0;
+        Iterator<Slot> slots = startable.iterator();
+        for (int i = 0; i < count; i++) {
+            knownWork += workOf(slots.next(), 0);
+        }
+        Key first = startable.element().request.key();
+        isAwaitingTurn = true;
+        admission.admitGroup(
+                admission
+                .new Turn(
+                        exchange,
+                        count,
+                        knownWork,
+                        timeoutNanos,
+                        hasStarted,
+                        turn -> onAdmitted(turn, count),
+                        () -> onShed(count)),
+                bucket != null ? bucket : first == null ? "" : first.bucket());
+    }
+
+    private long workOf(Slot slot, long resultBytes) {
+        Use use = slot.request.use();
+        return Work.KEY + Work.ofBytes(resultBytes + (use == null ? 0 : use.writtenBytes()));
+    }
+
+    private void onAdmitted(AdmissionControl.Turn turn, int count) {
+        isAwaitingTurn = false;
+        hasStarted = true;
+        List<Slot> slots = nextGroup(count);
+        if (slots.isEmpty()) {
+            turn.end(0);
+            // Without this, nothing would notice a client that has left during the wait.
+            if (exchange.isDone()) {
+                resume();
+            }
+            return;
+        }
+        Group group = new Group(turn, slots.size());
+        for (Slot slot : slots) {
+            slot.group = group;
+            slot.startedNanos -= timeoutNanos - turn.remainingNanos();
+            start(slot, turn.remainingNanos());
+        }
+        resume();
+    }
+
+    private void onShed(int count) {
+        isAwaitingTurn = false;
+        if (hasStarted) {
+            failNextGroup(count, Problem.overloaded());
+        } else {
+            exchange.telemetry().setUse(startable.element().request.use());
+            exchange.sendProblem(Problem.overloaded());
+        }
+        resume();
+    }
+
+    private void failNextGroup(int count, Problem problem) {
+        nextGroup(count).forEach(slot -> fail(slot, problem));
+    }
+
     /** Takes the requests that can start now, and counts them as running. */
-    private List<Slot> nextGroup() {
-        List<Slot> group = new ArrayList<>();
+    private List<Slot> nextGroup(int count) {
+        List<Slot> group = new ArrayList<>(count);
+        long nowNanos = System.nanoTime();
         // One subrequest runs on the HTTP request's own quota, so at the limit a batch slows down
         // instead of failing.
-        while (group.size() < LoadShedder.MAX_STARTS_PER_ITERATION
+        while (group.size() < count
+                && !hasEnded
                 && canDeliverResults()
                 && !startable.isEmpty()
                 && (runningCount == 0 || requestQuota.acquire(1) == null)) {
             runningCount++;
+            startable.element().startedNanos = nowNanos;
             group.add(startable.remove());
         }
         return group;
@@ -231,23 +346,7 @@ public final class Subrequests<R extends Subrequests.Result> {
         }
     }
 
-    private void start(List<Slot> group) {
-        long nowNanos = System.nanoTime();
-        group.forEach(slot -> slot.startedNanos = nowNanos);
-        String closedReason = gate.closedReason();
-        if (closedReason != null) {
-            group.forEach(slot -> fail(slot, Problem.notReady(closedReason)));
-        } else {
-            admission.admit(
-                    exchange,
-                    group.size(),
-                    timeoutNanos,
-                    remainingNanos -> group.forEach(slot -> onAdmitted(slot, remainingNanos)),
-                    () -> group.forEach(slot -> fail(slot, Problem.overloaded())));
-        }
-    }
-
-    private void onAdmitted(Slot slot, long remainingNanos) {
+    private void start(Slot slot, long remainingNanos) {
         try {
             if (exchange.isDone()) {
                 fail(slot, Problem.badRequest("the client has disconnected"));
@@ -295,6 +394,9 @@ public final class Subrequests<R extends Subrequests.Result> {
             requestQuota.release(1);
         }
         slot.result = result;
+        if (slot.group != null) {
+            slot.group.onCompleted(workOf(slot, result.bytes()));
+        }
         Key key = slot.request.key();
         if (slot.nextForKey != null) {
             startable.add(slot.nextForKey);

@@ -53,16 +53,33 @@ public record BatchRoute(
         }
         boolean isNdjson = type.equals(NDJSON_TYPE);
         Batch batch = new Batch(this, exchange, run);
-        Offload.readAndParse(
+        BodyReader.readAndRetain(
                 exchange,
                 MAX_BYTES,
-                bytes -> batch.parseAll(bytes, isNdjson),
-                (requests, body) -> {
-                    batch.addAll(requests);
-                    run.rejectMalformedHeaders();
-                    run.start(
-                            timeoutNanos,
-                            new BatchResponse(exchange, isNdjson, run::resume, body::release));
+                (bytes, body) -> {
+                    Runnable parse =
+                            () ->
+                                    Offload.parse(
+                                            exchange,
+                                            body,
+                                            bytes.length,
+                                            () -> batch.parseAll(bytes, isNdjson),
+                                            requests -> {
+                                                batch.addAll(requests);
+                                                run.rejectMalformedHeaders();
+                                                run.start(
+                                                        timeoutNanos,
+                                                        new BatchResponse(
+                                                                exchange,
+                                                                isNdjson,
+                                                                run::resume,
+                                                                body::release));
+                                            });
+                    if (bytes.length < Offload.MIN_BYTES) {
+                        parse.run();
+                    } else {
+                        admission.admitUnparsed(exchange, timeoutNanos, body, bytes.length, parse);
+                    }
                 });
     }
 

@@ -18,6 +18,7 @@ import coterie.http.protocol.RequestRejectedException;
 import coterie.http.protocol.RequestTarget;
 import coterie.http.protocol.ServerSentEvents;
 import coterie.http.usage.Use;
+import coterie.node.admission.Work;
 import coterie.storage.scan.ChangeFilter;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
@@ -183,6 +184,9 @@ public final class ChangesRoute {
                 exchange.requireResponseCapacity();
             }
             events.increment(page.events().size());
+            exchange.telemetry()
+                    .addWork((long) Work.KEY * page.events().size() + Work.ofBytes(body.length));
+            exchange.endTurn();
             if (stream == null) {
                 exchange.end(200, HttpExchange.JSON_TYPE, body);
                 return;

@@ -57,12 +57,16 @@ final class FailureMapper {
     }
 
     private static String describe(Failure.NoLease noLease) {
+        if (noLease.unreachableVoters().isEmpty()) {
+            return "the ring lease of "
+                    + noLease.node()
+                    + " has expired, because the voters have not renewed it in time. They may be overloaded,"
+                    + " unreachable or electing a leader: try again, or try another node";
+        }
         return "the ring lease of "
                 + noLease.node()
-                + " has expired because it cannot reach "
-                + (noLease.unreachableVoters().isEmpty()
-                        ? "a majority of the voters"
-                        : "the voters " + noLease.unreachableVoters())
+                + " has expired because it cannot reach the voters "
+                + noLease.unreachableVoters()
                 + ": restore a majority, try another node, or use a sloppy quorum with"
                 + " 'Coterie-Quorum: sloppy' or --quorum sloppy";
     }

@@ -23,6 +23,7 @@ import coterie.http.protocol.QueryParameters;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.http.protocol.RequestTarget;
 import coterie.http.usage.Use;
+import coterie.node.admission.Work;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -158,6 +159,10 @@ public final class KeyRoutes {
             return;
         }
         exchange.telemetry().setSiblingCount(KeyResult.countSiblings(read.siblings()));
+        exchange.telemetry()
+                .addWork(
+                        read.siblings().values().size()
+                                + Work.ofBytes(read.siblings().heapBytes()));
         Siblings rendered = renderedMaps.find(key, read.siblings());
         Siblings source = rendered != null ? rendered : read.siblings();
         Supplier<Runnable> work =
@@ -313,6 +318,7 @@ public final class KeyRoutes {
             result.headers().forEach(header -> exchange.header(header.getKey(), header.getValue()));
             ReadResponseWriter.addReceiptHeaders(exchange, written.receipt());
             exchange.telemetry().setSiblingCount(written.siblingCount());
+            exchange.telemetry().addWork(written.siblingCount());
             exchange.end(204);
         } else if (outcome instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)
                 && read.siblings().isAbsent()) {

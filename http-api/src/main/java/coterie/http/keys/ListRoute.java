@@ -21,6 +21,7 @@ import coterie.http.protocol.QueryParameters;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.http.protocol.RequestTarget;
 import coterie.http.usage.Use;
+import coterie.node.admission.Work;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.scan.KeyRange;
@@ -41,6 +42,10 @@ public final class ListRoute {
     private static final int DEFAULT_LIMIT = 1_000;
     private static final int DEFAULT_RANGE_LIMIT = 100;
     private static final int KEY_OVERHEAD_BYTES = 16;
+
+    /** A listing asks every shard, however few keys it finds. */
+    private static final int LISTING_WORK = 8 * Work.REQUEST;
+
     private static final Set<String> PARAMETERS =
             Set.of("prefix", "after", "limit", "values", "from", "before", "partition", "reverse");
     private static final byte[] NO_PREFIX = {};
@@ -103,9 +108,15 @@ public final class ListRoute {
         if (range == null) {
             ListRequest request = parseListRequest(parameters, bucket, options);
             addCoordinatorHeaders(exchange);
-            listKeys.accept(
-                    options.overlaps() ? request.overlapping() : request,
-                    outcome -> respond(exchange, outcome));
+            ListRequest page = options.overlaps() ? request.overlapping() : request;
+            admission.admit(
+                    exchange,
+                    options.timeoutNanos(),
+                    null,
+                    remainingNanos ->
+                            listKeys.accept(
+                                    page.withTimeout(remainingNanos),
+                                    outcome -> respond(exchange, outcome)));
         } else {
             int limit = parameters.number("limit", 1, RangeRequest.MAX_LIMIT, DEFAULT_RANGE_LIMIT);
             RangeRequest request =
@@ -149,6 +160,8 @@ public final class ListRoute {
                             json -> {
                                 addCoordinatorHeaders(exchange);
                                 addCoverageHeader(exchange, page.coverage());
+                                exchange.telemetry()
+                                        .addWork((long) Work.KEY * page.entries().size());
                                 exchange.end(200, RANGE_TYPE, json);
                             });
             case Failure failure -> respond(exchange, failure);
@@ -206,6 +219,7 @@ public final class ListRoute {
                             () -> toJson(listed),
                             json -> {
                                 addCoverageHeader(exchange, listed.coverage());
+                                exchange.telemetry().addWork(LISTING_WORK + listed.keys().size());
                                 exchange.end(200, HttpExchange.JSON_TYPE, json);
                             });
             case Failure failure ->

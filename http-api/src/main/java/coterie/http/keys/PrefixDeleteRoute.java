@@ -171,13 +171,20 @@ public record PrefixDeleteRoute(
                         exchange.runOnEventLoop(() -> onListed(kept));
                     };
             exchange.telemetry()
-                    .auditStart(() -> exchange.runOnEventLoop(() -> delete.list(listener)));
+                    .auditStart(() ->
+                            exchange.runOnEventLoop(() ->
+                                    admission.admit(
+                                            exchange,
+                                            options.timeoutNanos(),
+                                            null,
+                                            _ -> delete.list(listener))));
         }
 
         private void onListed(ListOutcome outcome) {
             switch (outcome) {
                 case ListOutcome.Listed page -> {
                     listed = page;
+                    exchange.telemetry().addWork(page.keys().size());
                     coverage = page.coverage();
                     startNanos = System.nanoTime();
                     new Subrequests<>(exchange, admission, gate, options.timeoutNanos(), this, this)

@@ -10,6 +10,7 @@ import coterie.http.edge.Offload;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.protocol.Problem;
 import coterie.http.protocol.QueryParameters;
+import coterie.node.admission.Work;
 import coterie.storage.row.Stamp;
 import coterie.text.Quantities;
 import java.time.Duration;
@@ -173,6 +174,8 @@ public record Watches(
 
         private void onResult(T result, PreparedResponse response, boolean isFinalRead) {
             exchange.requireAccess();
+            exchange.telemetry().addWork(Work.ofBytes(sizeBytes(result)));
+            exchange.endTurn();
             isReading = false;
             if (isFinalRead || !response.isUnchanged()) {
                 response.send().run();

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 /** Many clients that send requests at the same moment. */
 class BurstTest {
 
-    private static final int CLIENTS = 3 * LoadShedder.MAX_STARTS_PER_ITERATION;
+    /** How many requests of one caller an idle node starts at once. */
+    private static final int STARTS = 64;
+
+    private static final int CLIENTS = 3 * STARTS;
 
     /**
      * Sized so that one burst fits the body quota, but not if an earlier burst leaked its quota.
@@ -67,7 +70,7 @@ class BurstTest {
 
     @Test
     void exceptionInQueuedRequestFailsOnlyThatRequest() {
-        api.store.failingGetNumber = LoadShedder.MAX_STARTS_PER_ITERATION + 30;
+        api.store.failingGetNumber = STARTS + 30;
         assertThat(burst("GET", "", ""))
                 .extracting(RawClient.Response::status)
                 .containsOnly(404, 500)
@@ -87,7 +90,7 @@ class BurstTest {
     @Test
     void queuedRequestOfDisconnectedClientIsNotExecuted() {
         // The first ones start before the next poll reveals the disconnects.
-        assertThat(writesOfClientsThatLeft()).isEqualTo(LoadShedder.MAX_STARTS_PER_ITERATION);
+        assertThat(writesOfClientsThatLeft()).isEqualTo(STARTS);
     }
 
     @Test
@@ -128,8 +131,7 @@ class BurstTest {
                 .singleElement()
                 .satisfies(row -> {
                     assertThat(row.requests()).isEqualTo(2 * CLIENTS);
-                    assertThat(row.failures())
-                            .isEqualTo(2 * (CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION));
+                    assertThat(row.failures()).isEqualTo(2 * (CLIENTS - STARTS));
                 });
         double seconds = Math.max(1, (report.uptimeMillis() + 1) / 1e3);
         assertThat(Math.round(report.operationsPerSecond() * seconds))
@@ -166,7 +168,7 @@ class BurstTest {
             List<RawClient.Response> responses = burst("PUT", "Coterie-Timeout-Ms: 1\r\n", BODY);
             List<RawClient.Response> shed =
                     responses.stream().filter(response -> response.status() == 429).toList();
-            assertThat(shed).hasSize(CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION);
+            assertThat(shed).hasSize(CLIENTS - STARTS);
             shed.forEach(
                     response -> assertProblem(response, 429, "overloaded", "nothing was done"));
             assertThat(shed.getFirst().requiredHeader("Retry-After")).isEqualTo("1");

@@ -45,7 +45,11 @@ public final class DynamoEndpoint implements RpcApi {
     /**
      * The request timeout, from which admission control derives how long a request may be queued.
      */
-    private static final long TIMEOUT_NANOS = Duration.ofSeconds(5).toNanos();
+    /**
+     * An operation's own 5 s begin after its wait, so that must be short enough to fit the SDKs'
+     * timeouts too.
+     */
+    private static final long ADMISSION_TIMEOUT_NANOS = Duration.ofMillis(1_250).toNanos();
 
     /** Without this retry delay, SDKs use up their retries long before a node has started. */
     private static final String STARTING_RETRY_MILLIS = "2000";
@@ -148,7 +152,7 @@ public final class DynamoEndpoint implements RpcApi {
                     exchange.telemetry().setUse(useIfShed(exchange.telemetry().operation()));
                     admission.admit(
                             exchange,
-                            TIMEOUT_NANOS,
+                            ADMISSION_TIMEOUT_NANOS,
                             reader,
                             _ -> execute(exchange, request, reader, uses));
                 };

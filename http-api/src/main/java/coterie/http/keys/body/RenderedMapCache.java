@@ -6,6 +6,7 @@ import coterie.ring.Key;
 import coterie.storage.memory.Quota;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -49,21 +50,35 @@ public final class RenderedMapCache {
         return entry != null && entry.digest().equals(digestOf(key, stored)) ? entry.view() : null;
     }
 
-    /** Returns the view of these siblings, and renders it if necessary. */
+    /** Returns the view of these siblings. Concurrent readers of a changed map render it once. */
     public Siblings clientView(Key key, Siblings stored) {
         Siblings cached = find(key, stored);
         if (cached != null) {
             return cached;
         }
-        Siblings view = MapDocument.clientView(stored);
         // The digest does not cover the expiry of a plain value beside the map.
-        if (isWorthCaching(stored) && view.values().size() == 1) {
-            int heapBytes =
-                    Math.toIntExact(ENTRY_OVERHEAD_BYTES + key.bytes().length + view.heapBytes());
-            quota.forceAcquire(heapBytes);
-            entries.put(key, new Entry(digestOf(key, stored), view, heapBytes));
+        if (!isWorthCaching(stored)
+                || stored.values().stream()
+                        .anyMatch(sibling -> sibling.value() instanceof Content)) {
+            return MapDocument.clientView(stored);
         }
-        return view;
+        VersionDigest digest = digestOf(key, stored);
+        return entries.asMap()
+                .compute(
+                        key,
+                        (_, entry) ->
+                                entry != null && entry.digest().equals(digest)
+                                        ? entry
+                                        : render(key, stored, digest))
+                .view();
+    }
+
+    private Entry render(Key key, Siblings stored, VersionDigest digest) {
+        Siblings view = MapDocument.clientView(stored);
+        int heapBytes =
+                Math.toIntExact(ENTRY_OVERHEAD_BYTES + key.bytes().length + view.heapBytes());
+        quota.forceAcquire(heapBytes);
+        return new Entry(digest, view, heapBytes);
     }
 
     private static boolean isWorthCaching(Siblings stored) {
