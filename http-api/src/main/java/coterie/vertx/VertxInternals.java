@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.handler.codec.http.HttpObjectDecoder;
 import io.vertx.core.Context;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -16,6 +17,8 @@ import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.internal.http.HttpServerRequestInternal;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.core.net.impl.pkcs1.PrivateKeyParser;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.security.spec.KeySpec;
 import java.util.List;
 import java.util.stream.StreamSupport;
@@ -25,6 +28,8 @@ import java.util.stream.StreamSupport;
  * in any Vert.x release.
  */
 public final class VertxInternals {
+
+    private static final VarHandle LINE_BUFFER = findLineBuffer();
 
     private VertxInternals() {}
 
@@ -64,6 +69,20 @@ public final class VertxInternals {
     /** Returns the buffer's bytes without copying them. */
     public static ByteBuf unwrap(Buffer buffer) {
         return ((BufferInternal) buffer).unwrap();
+    }
+
+    /** The private buffer into which Netty's decoder copies the line that it parses. */
+    public static ByteBuf lineBuffer(HttpObjectDecoder decoder) {
+        return (ByteBuf) LINE_BUFFER.get(decoder);
+    }
+
+    private static VarHandle findLineBuffer() {
+        try {
+            return MethodHandles.privateLookupIn(HttpObjectDecoder.class, MethodHandles.lookup())
+                    .findVarHandle(HttpObjectDecoder.class, "parserScratchBuffer", ByteBuf.class);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("this release of Netty is not supported", e);
+        }
     }
 
     /** Parses an RSA private key in PKCS #1 format. */

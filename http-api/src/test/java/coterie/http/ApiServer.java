@@ -212,6 +212,10 @@ public final class ApiServer implements AutoCloseable {
         return bytes;
     }
 
+    public NodeMemory memory() {
+        return dependencies.memory();
+    }
+
     public HttpEdge edge() {
         return edge;
     }

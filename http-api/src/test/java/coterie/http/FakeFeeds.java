@@ -35,6 +35,11 @@ public final class FakeFeeds implements ChangeFeeds {
     }
 
     @Override
+    public int shardCount() {
+        return 1;
+    }
+
+    @Override
     public Runnable watch(
             Key key,
             boolean isStrong,

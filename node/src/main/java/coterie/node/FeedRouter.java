@@ -66,6 +66,11 @@ final class FeedRouter implements ChangeFeeds {
         return () -> shard.post(poll::cancel);
     }
 
+    @Override
+    public int shardCount() {
+        return shards.size();
+    }
+
     private EventReader newReader(Shard shard, boolean isStrong) {
         return new SharedEventReader((row, timeoutNanos, onEvent, onFailure) ->
                 readEvent(

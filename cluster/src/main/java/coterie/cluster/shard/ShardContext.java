@@ -138,6 +138,10 @@ public final class ShardContext {
         return node.memory().responses();
     }
 
+    public Quota waiterMemory() {
+        return node.memory().waiters();
+    }
+
     Quota bodyMemory() {
         return node.memory().bodies();
     }

@@ -129,12 +129,15 @@ public final class FeedPoll extends Operation<FeedOutcome> {
     }
 
     private void onPassFinished(FeedOutcome outcome) {
+        boolean isAtEnd = Objects.requireNonNull(pass).isAtEnd();
+        // The poll may wait for long, and the pass holds its rows and values.
+        pass = null;
         endTurn();
         if (outcome instanceof FeedOutcome.Events page
                 && page.events().isEmpty()
                 && remainingNanos() > 0) {
             request = request.after(page.cursor(), request.waitNanos());
-            if (Objects.requireNonNull(pass).isAtEnd()) {
+            if (isAtEnd) {
                 awaitChanges(
                         page.cursor(),
                         Math.min(

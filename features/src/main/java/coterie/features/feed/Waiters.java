@@ -26,6 +26,9 @@ final class Waiters {
     private static final long REPLY_PAUSE_NANOS = 1_000_000L;
     private static final long MAX_WAIT_NANOS = 60_000_000_000L;
 
+    /** The heap of a waiter, in addition to its key. */
+    private static final int WAITER_BYTES = 1 << 10;
+
     private final ShardContext shard;
     private final ChangeListener listener;
     private final Map<Topic, Set<Waiter>> byTopic = new HashMap<>();
@@ -65,6 +68,11 @@ final class Waiters {
             }
         }
 
+        private long heapBytes() {
+            Key key = topic.key();
+            return WAITER_BYTES + (key == null ? 0 : key.bytes().length);
+        }
+
         private void leaveTopic() {
             Set<Waiter> topicWaiters = byTopic.get(topic);
             if (topicWaiters != null && topicWaiters.remove(this) && topicWaiters.isEmpty()) {
@@ -78,6 +86,7 @@ final class Waiters {
             }
             leaveTopic();
             timer.cancel();
+            shard.waiterMemory().release(heapBytes());
             if (byRequest.isEmpty()) {
                 shard.engine().setChangeListener(null);
             }
@@ -116,6 +125,7 @@ final class Waiters {
                         reply);
         byTopic.computeIfAbsent(topic, _ -> new LinkedHashSet<>()).add(waiter);
         byRequest.put(request, waiter);
+        shard.waiterMemory().forceAcquire(waiter.heapBytes());
         return waiter;
     }
 

@@ -2,6 +2,7 @@ package coterie.http.edge;
 
 import coterie.cluster.transport.PeerAuthenticator;
 import coterie.http.protocol.Problem;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.storage.memory.Quota;
 import coterie.vertx.VertxInternals;
 import io.micrometer.core.instrument.Counter;
@@ -11,10 +12,13 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -37,7 +41,11 @@ public final class ClientConnection {
     private @Nullable Problem rejection;
     private final Counter forcedCloses;
     private final HeaderMemoryLimiter headerLimiter;
+    private @Nullable ConnectionMemory memory;
     private @Nullable String certificateName;
+
+    /** Closes a connection that may serve only one request, unless that request arrives. */
+    private @Nullable ScheduledFuture<?> firstRequestTimer;
 
     ClientConnection(
             Channel channel,
@@ -56,6 +64,43 @@ public final class ClientConnection {
     void attach() {
         channel.attr(KEY).set(this);
         var _ = channel.closeFuture().addListener(_ -> headerLimiter.updateUsage());
+    }
+
+    /** Counts the connection in the node's memory pool, unless it is counted already. */
+    ClientConnection countedIn(ConnectionQuotas quotas) {
+        if (memory == null) {
+            headerLimiter.countIn(quotas.headers());
+            memory = new ConnectionMemory(channel, quotas.quotaOf(channel), this);
+            memory.attach();
+        }
+        return this;
+    }
+
+    private ConnectionMemory memory() {
+        return Objects.requireNonNull(memory);
+    }
+
+    /** Throws {@link RequestRejectedException} if there is no memory for an HTTP/2 request. */
+    void requireRoomForStream() {
+        Problem problem = memory().streamRejection();
+        if (problem != null) {
+            throw new RequestRejectedException(problem);
+        }
+    }
+
+    /** Why no further request may wait for a change or a lock, or null if there is room. */
+    public @Nullable Problem waitRejection() {
+        return memory().waitRejection();
+    }
+
+    /** Counts a positive or negative change in the heap that waiting requests hold. */
+    public void addWaitingBytes(long bytes) {
+        memory().add(bytes);
+    }
+
+    /** The average heap of the headers of this connection's requests. */
+    public long headerBytesPerRequest() {
+        return headerLimiter.bytesPerRequest();
     }
 
     /**
@@ -80,6 +125,7 @@ public final class ClientConnection {
     /** Called once the TLS handshake, if any, has finished. */
     void onHttpReady() {
         headerLimiter.attach();
+        memory().onHttpReady();
     }
 
     /**
@@ -89,10 +135,24 @@ public final class ClientConnection {
     void rejectAndClose(Problem problem) {
         if (rejection == null) {
             rejection = problem;
-            var _ =
-                    channel.eventLoop()
-                            .schedule(this::forceClose, CLOSE_DELAY_SECONDS, TimeUnit.SECONDS);
+            var _ = closeAfterDelay();
         }
+    }
+
+    /** Keeps the connection from becoming idle, before and after its first request. */
+    void serveOneRequest() {
+        if (firstRequestTimer == null) {
+            firstRequestTimer = closeAfterDelay();
+        }
+    }
+
+    private ScheduledFuture<?> closeAfterDelay() {
+        ScheduledFuture<?> timer =
+                channel.eventLoop()
+                        .schedule(this::forceClose, CLOSE_DELAY_SECONDS, TimeUnit.SECONDS);
+        // A pending timer would keep a closed connection on the heap, where nothing counts it.
+        var _ = channel.closeFuture().addListener(_ -> timer.cancel(false));
+        return timer;
     }
 
     /**
@@ -103,6 +163,13 @@ public final class ClientConnection {
         ClientConnection client = VertxInternals.channel(request.connection()).attr(KEY).get();
         if (request.version() == HttpVersion.HTTP_2) {
             client.headerLimiter.onHttp2Request(request.headers());
+        }
+        if (client.firstRequestTimer != null && client.firstRequestTimer.cancel(false)) {
+            if (request.version() != HttpVersion.HTTP_2) {
+                request.response().headers().set(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+            }
+            // The request has its own timeouts, so this one only has to be longer.
+            var _ = request.connection().shutdown(1, TimeUnit.DAYS);
         }
         return client;
     }

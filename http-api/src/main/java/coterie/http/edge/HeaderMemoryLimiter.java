@@ -3,6 +3,7 @@ package coterie.http.edge;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import coterie.storage.memory.Quota;
+import coterie.vertx.VertxInternals;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -53,6 +54,9 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
     /** The maximum size of the framing around a chunk, or between two requests. */
     private static final int FRAMING_BYTES = 12;
 
+    /** A larger line buffer of the decoder is freed after each read. */
+    private static final int MAX_KEPT_LINE_BYTES = 2_048;
+
     private final Channel channel;
     private final Quota quota;
     private final Duration slowTimeout;
@@ -67,6 +71,8 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
     private boolean isInBody;
     private boolean isDraining;
     private @Nullable Future<?> timer;
+    private @Nullable Quota pool;
+    private @Nullable ByteBuf lineBuffer;
 
     HeaderMemoryLimiter(Channel channel, Quota quota, Duration slowTimeout, Runnable forceClose) {
         this.channel = channel;
@@ -75,9 +81,19 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         this.forceClose = forceClose;
     }
 
+    /** Also counts the headers in this quota. Must be called before anything is read. */
+    void countIn(Quota poolQuota) {
+        pool = poolQuota;
+    }
+
+    long bytesPerRequest() {
+        return decodedBytes / Math.max(1, pendingRequests);
+    }
+
     void attach() {
         ChannelHandlerContext decoder = channel.pipeline().context(HttpRequestDecoder.class);
         if (decoder != null) {
+            lineBuffer = VertxInternals.lineBuffer((HttpRequestDecoder) decoder.handler());
             channel.pipeline()
                     .addBefore(decoder.name(), "undecoded", this)
                     .addAfter(
@@ -109,10 +125,23 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         hasDecoded = false;
         context.fireChannelRead(message);
         isReading = false;
+        shrinkLineBuffer();
         if (hasDecoded) {
             stopTimer();
         }
         updateUsage();
+    }
+
+    /**
+     * The decoder copies each line into a buffer that only grows, so an idle connection would keep
+     * up to 32 KiB after one long header. The buffer is unused between reads.
+     */
+    private void shrinkLineBuffer() {
+        if (lineBuffer != null
+                && lineBuffer.capacity() > MAX_KEPT_LINE_BYTES
+                && lineBuffer.refCnt() > 0) {
+            lineBuffer.clear().capacity(HttpRequestDecoder.DEFAULT_INITIAL_BUFFER_SIZE);
+        }
     }
 
     private void onDecoded(Object message) {
@@ -203,6 +232,9 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         if (deltaBytes != 0) {
             quota.forceAcquire(deltaBytes);
             countedBytes += deltaBytes;
+            if (pool != null) {
+                pool.forceAcquire(deltaBytes);
+            }
         }
         if (incompleteBytes == 0 || pendingRequests > 0 || !channel.isOpen()) {
             stopTimer();

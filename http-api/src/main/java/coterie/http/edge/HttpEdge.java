@@ -78,6 +78,7 @@ public final class HttpEdge {
     private final AdmissionControl admission;
     private final RequestTelemetry.Sinks sinks;
     private final ClientQuotas clientQuotas;
+    private final ConnectionQuotas connectionQuotas;
     private final Vertx vertx;
     private final Duration idleTimeout;
     private final Router routes;
@@ -111,6 +112,7 @@ public final class HttpEdge {
                         new ClusterHeader(cluster, bootstrapId),
                         spans);
         this.clientQuotas = new ClientQuotas(limits, memory, maxValueBytes, meters);
+        this.connectionQuotas = new ConnectionQuotas(limits, memory, meters);
         RequestFilter filter =
                 new RequestFilter(
                         access.hosts(),
@@ -168,7 +170,7 @@ public final class HttpEdge {
                     Channel channel = VertxInternals.channel(connection);
                     channel.config().setRecvByteBufAllocator(READ_ALLOCATOR);
                     onConnection.accept(connection);
-                    clientQuotas.connectionOf(channel).onHttpReady();
+                    clientQuotas.connectionOf(channel).countedIn(connectionQuotas).onHttpReady();
                 });
     }
 
@@ -178,7 +180,7 @@ public final class HttpEdge {
      */
     public void onAccepted(Channel channel) {
         channel.config().setRecvByteBufAllocator(READ_ALLOCATOR);
-        clientQuotas.connectionOf(channel).onAccepted();
+        clientQuotas.connectionOf(channel).countedIn(connectionQuotas).onAccepted();
     }
 
     public int requestsInFlight() {

@@ -65,6 +65,9 @@ public final class RequestFilter {
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
+        if (exchange.framing().isMultiplexed()) {
+            exchange.client().requireRoomForStream();
+        }
         exchange.acquireRequestSlot();
         if (exchange.telemetry().operation().requiredRole() == ApiOperation.RequiredRole.DEFERRED) {
             endpoint.serve(exchange, target);

@@ -36,6 +36,11 @@ public final class ChangesRoute {
     /** An idle stream repeats its cursor after this time, which keeps proxies from closing it. */
     private static final long STREAM_WAIT_NANOS = 10_000_000_000L;
 
+    /** The heap that a waiting request holds for each shard: its positions, and a pending call. */
+    private static final long BYTES_PER_SHARD = 512;
+
+    private static final int USUAL_REPLICAS = 3;
+
     private final Watches watches;
     private final EventDocuments documents = new EventDocuments();
     private final Counter events;
@@ -62,10 +67,21 @@ public final class ChangesRoute {
         boolean isStream = exchange.isEventStream();
         Subscription subscription = new Subscription(exchange, isStream);
         if (isStream || request.waitNanos() > 0) {
-            watches.admit(exchange, () -> subscription.cancel.run());
+            watches.admit(
+                    exchange, BYTES_PER_SHARD * shardsOf(request), () -> subscription.cancel.run());
         }
         // A stream's first page does not wait, so that the client gets the status at once.
         subscription.fetch(isStream ? request.withWait(0) : request);
+    }
+
+    /** A new consumer has no cursor, so the members are assumed to be as large as this node. */
+    private int shardsOf(FeedRequest request) {
+        int partitions = request.filter().endPartition() - request.filter().firstPartition();
+        int inCluster = watches.cluster().ring().members().size() * watches.feeds().shardCount();
+        FeedCursor since = request.since();
+        return Math.max(
+                since == null ? 0 : since.positions().size(),
+                Math.min(inCluster, USUAL_REPLICAS * partitions));
     }
 
     private Problem problem(FeedOutcome.Rejection rejection, String bucket) {

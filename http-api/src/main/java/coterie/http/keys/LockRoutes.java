@@ -21,11 +21,13 @@ import coterie.http.protocol.RequestTarget;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.Use;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /** Handles {@code /v1/locks/{name}}: locks that expire unless they are renewed. */
 public final class LockRoutes {
@@ -111,6 +113,16 @@ public final class LockRoutes {
         LockName name = request.name();
         exchange.telemetry()
                 .setUse(Use.named(Space.LOCK, "", Kind.WAIT, name.key(), name::value, 0));
+        // A request for which there is no room to wait may still acquire a free lock.
+        Problem waitRejection =
+                request instanceof LockRequest.Acquire acquire && acquire.maxWait().isPositive()
+                        ? exchange.client().waitRejection()
+                        : null;
+        LockRequest admitted =
+                waitRejection != null && request instanceof LockRequest.Acquire acquire
+                        ? new LockRequest.Acquire(
+                                name, acquire.owner(), acquire.ttl(), Duration.ZERO)
+                        : request;
         AtomicBoolean hasDisconnected = new AtomicBoolean();
         exchange.request().response().closeHandler(_ -> hasDisconnected.set(true));
         admission.admit(
@@ -119,15 +131,23 @@ public final class LockRoutes {
                 null,
                 remainingNanos ->
                         locks.request(
-                                request,
+                                admitted,
                                 remainingNanos,
                                 () -> !hasDisconnected.get() && gate.isOpen(),
                                 outcome ->
-                                        exchange.runOnEventLoop(
-                                                () -> respond(exchange, request, outcome))));
+                                        exchange.runOnEventLoop(() ->
+                                                respond(
+                                                        exchange,
+                                                        request,
+                                                        outcome,
+                                                        waitRejection))));
     }
 
-    private void respond(HttpExchange exchange, LockRequest request, LockOutcome outcome) {
+    private void respond(
+            HttpExchange exchange,
+            LockRequest request,
+            LockOutcome outcome,
+            @Nullable Problem waitRejection) {
         if (exchange.isDone()) {
             releaseIfAcquired(request, outcome);
             exchange.abandon();
@@ -159,6 +179,10 @@ public final class LockRoutes {
             }
             case LockOutcome.Free _ -> exchange.sendProblem(Problem.notFound(lock + " is free"));
             case LockOutcome.Released _ -> exchange.end(204);
+            case LockOutcome.Locked _ when waitRejection != null -> {
+                exchange.framing().setConnectionClose();
+                exchange.sendProblem(waitRejection);
+            }
             case LockOutcome.Locked locked ->
                     exchange.sendProblem(
                             Problem.of(

@@ -5,12 +5,14 @@ import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.membership.ClusterView;
 import coterie.http.edge.AdmissionControl;
+import coterie.http.edge.ClientConnection;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.protocol.Problem;
 import coterie.http.protocol.QueryParameters;
 import coterie.node.admission.Work;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.storage.row.Stamp;
 import coterie.text.Quantities;
 import java.time.Duration;
@@ -26,6 +28,12 @@ public record Watches(
 
     /** Shorter than the idle timeout of most proxies. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(50);
+
+    /** The heap of a watch, in addition to its connection or stream and its headers. */
+    private static final int WATCH_BYTES = 2 << 10;
+
+    /** The target is also held as a path, a key, and the name for the usage report. */
+    private static final int TARGET_COPIES = 3;
 
     /** Parses the query parameter {@code wait}. Returns 0 if it is absent. */
     static long waitNanos(QueryParameters parameters) {
@@ -48,13 +56,31 @@ public record Watches(
         return Math.ceilDiv(nowNanos + waitNanos, step) * step;
     }
 
-    /** Counts the request as a watcher, and ends it when the node stops. */
-    void admit(HttpExchange exchange, Runnable cleanUp) {
+    /**
+     * Counts the request as a watcher, and ends it when the node stops.
+     *
+     * @param extraBytes the heap that it holds beyond that of a watch
+     */
+    void admit(HttpExchange exchange, long extraBytes, Runnable cleanUp) {
+        ClientConnection client = exchange.client();
+        Problem rejection = client.waitRejection();
+        if (rejection != null) {
+            // Otherwise the idle connections of rejected watchers would fill the remaining room.
+            exchange.framing().setConnectionClose();
+            throw new RequestRejectedException(rejection);
+        }
+        long bytes =
+                WATCH_BYTES
+                        + extraBytes
+                        + client.headerBytesPerRequest()
+                        + (long) TARGET_COPIES * exchange.request().uri().length();
         Runnable[] unsubscribe = {() -> {}};
         exchange.moveToWatcherQuota(() -> {
+            client.addWaitingBytes(-bytes);
             unsubscribe[0].run();
             cleanUp.run();
         });
+        client.addWaitingBytes(bytes);
         unsubscribe[0] =
                 gate.whenClosed(() ->
                         exchange.runOnEventLoop(() ->
@@ -78,7 +104,7 @@ public record Watches(
             BiConsumer<Long, Consumer<T>> read,
             Function<T, PreparedResponse> prepare) {
         Watch<T> watch = new Watch<>(this, exchange, reads, query, read, prepare);
-        admit(exchange, watch::stop);
+        admit(exchange, 0, watch::stop);
         exchange.telemetry().markAsWatch();
         watch.start(waitNanos);
     }

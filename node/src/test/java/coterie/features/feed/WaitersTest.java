@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.testkit.FakeEnvironment;
 import coterie.node.LoneShard;
 import coterie.ring.NodeId;
+import coterie.storage.memory.Quota;
 import coterie.storage.row.Stamp;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +46,24 @@ class WaitersTest {
         int afterOneChange = tasksToWake(10_000, 1);
 
         assertThat(tasksToWake(10_000, 100)).isLessThan(2 * afterOneChange);
+    }
+
+    @Test
+    void waiterCountsInTheMemoryPoolUntilItIsCancelledWokenOrExpired() {
+        Quota memory = shard.context.waiterMemory();
+        add(1);
+        long bytesEach = memory.used();
+        add(1);
+        add(2);
+        assertThat(memory.used()).isPositive().isEqualTo(2 * bytesEach);
+
+        waiters.cancel(request(1));
+        assertThat(memory.used()).isEqualTo(bytesEach);
+        waiters.notifyOfVersion(TOPIC, Stamp.NONE);
+        assertThat(memory.used()).isZero();
+        waiters.add(request(3), TOPIC, null, 10, _ -> {});
+        shard.fixture.advanceMillis(20);
+        assertThat(memory.used()).isZero();
     }
 
     @Test

@@ -7,9 +7,18 @@ package coterie.storage.memory;
  * <p>New work is admitted while the pool is below one and a half limits. Messages between nodes may
  * fill it to two, because they complete work that was already admitted.
  *
- * <p>The two caches of maps count towards the pool too, but have small limits of their own.
+ * <p>Connections, headers, the waiters at replicas and the two caches of maps count towards the
+ * pool too, but only their own limits reject them. Large requests therefore cannot keep a client
+ * from connecting.
  */
 public final class NodeMemory {
+    /** A limit that is set very low still leaves room for about a thousand connections. */
+    private static final long MIN_CONNECTION_LIMIT_BYTES = 16 << 20;
+
+    private final long limitBytes;
+    private final Quota connections;
+    private final Quota headers = new Quota("request header bytes", Long.MAX_VALUE);
+    private final Quota waiters = new Quota("waiter bytes", Long.MAX_VALUE);
     private final Quota bodies;
     private final Quota responses;
     private final Quota records;
@@ -20,6 +29,9 @@ public final class NodeMemory {
 
     public NodeMemory(long limitBytes) {
         long admissionBytes = limitBytes + limitBytes / 2;
+        this.limitBytes = limitBytes;
+        this.connections =
+                new Quota("connection bytes", Math.max(limitBytes, MIN_CONNECTION_LIMIT_BYTES));
         this.bodies =
                 new Quota("request body bytes", limitBytes, null, this::usedBytes, admissionBytes);
         this.responses =
@@ -30,6 +42,21 @@ public final class NodeMemory {
                 new Quota("message bytes", limitBytes, null, this::usedBytes, 2 * limitBytes);
         this.decodedMaps = new Quota("decoded map bytes", limitBytes / 8);
         this.renderedMaps = new Quota("rendered map bytes", limitBytes / 32);
+    }
+
+    /** Client connections, their HTTP/2 streams, and their requests that wait. */
+    public Quota connections() {
+        return connections;
+    }
+
+    /** The headers of requests. The HTTP server limits them. */
+    public Quota headers() {
+        return headers;
+    }
+
+    /** The watches and feeds that wait at this node's replicas. Each shard limits their number. */
+    public Quota waiters() {
+        return waiters;
     }
 
     /** The bodies of requests, and what they are parsed into. */
@@ -68,7 +95,11 @@ public final class NodeMemory {
     }
 
     public long usedBytes() {
-        return bodies.used()
+        // Connections may exceed a very low limit, and would then leave no room for any request.
+        return Math.min(connections.used(), limitBytes)
+                + headers.used()
+                + waiters.used()
+                + bodies.used()
                 + responses.used()
                 + records.used()
                 + items.used()

@@ -104,6 +104,14 @@ public final class Quota {
         return isSpare;
     }
 
+    /** Returns this quota or its parent if more than this percentage of it is used, or null. */
+    public @Nullable Quota filledBeyond(int percent) {
+        if (used() > limit * (percent / 100.0)) {
+            return this;
+        }
+        return parent == null ? null : parent.filledBeyond(percent);
+    }
+
     /** Counts an amount that is already in use, even if it exceeds the limit. */
     public void forceAcquire(long amount) {
         used.addAndGet(amount);

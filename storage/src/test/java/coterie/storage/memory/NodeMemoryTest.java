@@ -34,6 +34,25 @@ class NodeMemoryTest {
     }
 
     @Test
+    void connectionsHeadersAndWaitersLeaveLessRoomForLargeRequests() {
+        memory.connections().forceAcquire(30 * MIB);
+        memory.headers().forceAcquire(10 * MIB);
+        memory.waiters().forceAcquire(5 * MIB);
+
+        assertThat(memory.bodies().reserve(15 * MIB, 0)).isNull();
+        assertThat(memory.bodies().reserve(MIB, 0)).isSameAs(memory.bodies());
+    }
+
+    @Test
+    void connectionsNeverFillThePoolOfAVerySmallLimit() {
+        NodeMemory small = new NodeMemory(MIB);
+        small.connections().forceAcquire(small.connections().limit());
+
+        assertThat(small.connections().limit()).isEqualTo(16 * MIB);
+        assertThat(small.bodies().reserve(MIB, 0)).isNull();
+    }
+
+    @Test
     void idleUseIsAdmittedUntilThePoolIsFarBeyondItsLimit() {
         memory.responses().forceAcquire(80 * MIB);
         assertThat(memory.bodies().reserve(MIB, 0)).isNull();
@@ -56,7 +75,20 @@ class NodeMemoryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2097136, 2097136", "2097137, 4194304", "4194288, 4194304", "4194304, 8388608"})
+    @CsvSource({
+        "262128, 262128",
+        "524288, 599186",
+        "1048560, 1048576",
+        "1048576, 1398101",
+        "1400000, 2097152",
+        "2097136, 2097152"
+    })
+    void mediumArrayCostsARegionDividedByTheNumberThatFit(long length, long cost) {
+        assertThat(HeapCost.ofArray(length)).isEqualTo(cost);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2097137, 4194304", "4194288, 4194304", "4194304, 8388608"})
     void largeArrayCostsWholeRegions(long length, long cost) {
         assertThat(HeapCost.ofArray(length)).isEqualTo(cost);
     }

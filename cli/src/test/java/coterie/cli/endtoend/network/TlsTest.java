@@ -22,6 +22,7 @@ import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.ring.await.Await;
+import coterie.ring.ports.TestPorts;
 import coterie.security.CertificateReloader;
 import coterie.security.Certificates;
 import io.netty.handler.codec.http2.Http2FrameTypes;
@@ -323,6 +324,63 @@ class TlsTest {
                 in.skipNBytes(1);
                 responded = in.readInt();
                 in.skipNBytes(lengthAndType >>> 8);
+            }
+        }
+    }
+
+    @Test
+    void http2StreamsCountUntilTheirConnectionCloses() throws Exception {
+        // An address then has 164 KiB, of which the connection takes 40, and each stream 4.
+        SettingSources settings =
+                settings()
+                        .flag(Setting.LIMITS_BYTES, "16MiB")
+                        .flag(Setting.LIMITS_CLIENT_PERCENT, "1");
+        try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 1, settings)) {
+            try (SSLSocket socket =
+                    (SSLSocket)
+                            clientContext()
+                                    .getSocketFactory()
+                                    .createSocket(
+                                            "127.0.0.1",
+                                            URI.create(cluster.url(0)).getPort(),
+                                            TestPorts.loopback(2),
+                                            0)) {
+                SSLParameters parameters = socket.getSSLParameters();
+                parameters.setApplicationProtocols(new String[] {"h2"});
+                socket.setSSLParameters(parameters);
+                socket.setSoTimeout(Await.LIMIT_MILLIS);
+                OutputStream out = socket.getOutputStream();
+                out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(UTF_8));
+                out.write(frame(Http2FrameTypes.SETTINGS, 0, 0, ""));
+                // In HPACK: POST or GET, https, the authority and the path. No body ever arrives.
+                String post = "\u0083\u0087\1\011127.0.0.1\4\012/v1/kv/b/k\137\020application/json";
+                String get = "\u0082\u0087\1\011127.0.0.1\4\012/v1/kv/b/k";
+                int stream = 1;
+                for (; stream < 2 * 26; stream += 2) {
+                    out.write(frame(Http2FrameTypes.HEADERS, END_HEADERS, stream, post));
+                }
+                out.write(frame(Http2FrameTypes.HEADERS, END_HEADERS | END_STREAM, stream, get));
+                DataInputStream in = new DataInputStream(socket.getInputStream());
+                assertThat(readBody(in, stream)).contains("its limit of connection bytes");
+
+                out.write(frame(Http2FrameTypes.RST_STREAM, 0, 1, "\0\0\0\010"));
+                stream += 2;
+                out.write(frame(Http2FrameTypes.HEADERS, END_HEADERS | END_STREAM, stream, get));
+                assertThat(readBody(in, stream)).contains("not-found");
+            }
+            // Only the connection that reads the metric remains.
+            awaitMetric(cluster, "coterie_http_connection_bytes", bytes -> bytes < 50_000);
+        }
+    }
+
+    private static String readBody(DataInputStream in, int stream) throws IOException {
+        while (true) {
+            int lengthAndType = in.readInt();
+            in.skipNBytes(1);
+            boolean isBody = in.readInt() == stream && (byte) lengthAndType == Http2FrameTypes.DATA;
+            byte[] payload = in.readNBytes(lengthAndType >>> 8);
+            if (isBody) {
+                return new String(payload, UTF_8);
             }
         }
     }

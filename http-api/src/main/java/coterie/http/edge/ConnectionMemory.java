@@ -1,0 +1,129 @@
+package coterie.http.edge;
+
+import coterie.http.protocol.Problem;
+import coterie.storage.memory.Quota;
+import coterie.storage.memory.Reservation;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.ssl.SslHandler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the heap that one connection holds for itself, its HTTP/2 streams and its waiting
+ * requests. Closing the connection releases all of it. Confined to the connection's event loop.
+ *
+ * <p>Each use may fill the quota up to a percentage of its own. Waiting requests therefore leave
+ * room for new connections, and idle connections leave room for running requests.
+ *
+ * <p>The sizes come from heap histograms of a node, and are rounded up.
+ */
+final class ConnectionMemory {
+
+    /** An idle connection takes 4.5 KiB. The rest is for its one running request. */
+    static final int PLAIN_BYTES = 8 << 10;
+
+    /** An idle connection takes 11 KiB with TLS, and 12 KiB during its handshake. */
+    static final int TLS_BYTES = 15 << 10;
+
+    /** HTTP/2 adds 4 KiB to a connection, and up to 25 KiB once its HPACK tables are full. */
+    static final int HTTP2_BYTES = 25 << 10;
+
+    static final int STREAM_BYTES = 4 << 10;
+
+    private static final int WAITING_PERCENT = 75;
+
+    /** Beyond this, a new connection is closed after its first request. */
+    private static final int KEEP_ALIVE_PERCENT = 80;
+
+    /** Beyond this, new connections and streams are rejected, except for health probes. */
+    private static final int REQUEST_PERCENT = 90;
+
+    /** Beyond this, a new connection is closed without a response. */
+    private static final int EXCESS_PERCENT = 95;
+
+    private final Channel channel;
+    private final Quota quota;
+    private final Reservation held;
+    private final ClientConnection client;
+    private boolean isClosed;
+
+    ConnectionMemory(Channel channel, Quota quota, ClientConnection client) {
+        this.channel = channel;
+        this.quota = quota;
+        this.held = new Reservation(quota);
+        this.client = client;
+    }
+
+    void attach() {
+        var _ =
+                channel.closeFuture()
+                        .addListener(_ -> {
+                            isClosed = true;
+                            held.releaseAll();
+                        });
+        addConnection(channel.pipeline().get(SslHandler.class) == null ? PLAIN_BYTES : TLS_BYTES);
+    }
+
+    /**
+     * Streams are counted below Vert.x, because one outlives its request if the client does not
+     * read the response.
+     */
+    void onHttpReady() {
+        Http2ConnectionHandler http2 = channel.pipeline().get(Http2ConnectionHandler.class);
+        if (http2 == null) {
+            return;
+        }
+        addConnection(HTTP2_BYTES);
+        http2.connection()
+                .addListener(
+                        new Http2ConnectionAdapter() {
+                            @Override
+                            public void onStreamActive(Http2Stream stream) {
+                                add(STREAM_BYTES);
+                                if (quota.filledBeyond(100) != null) {
+                                    channel.eventLoop().execute(client::forceClose);
+                                }
+                            }
+
+                            @Override
+                            public void onStreamClosed(Http2Stream stream) {
+                                add(-STREAM_BYTES);
+                            }
+                        });
+    }
+
+    private void addConnection(int bytes) {
+        add(bytes);
+        Problem rejection = rejectionBeyond(REQUEST_PERCENT);
+        if (quota.filledBeyond(EXCESS_PERCENT) != null) {
+            client.forceClose();
+        } else if (rejection != null) {
+            client.rejectAndClose(rejection);
+        } else if (quota.filledBeyond(KEEP_ALIVE_PERCENT) != null) {
+            client.serveOneRequest();
+        }
+    }
+
+    /** Counts a positive or negative change. */
+    void add(long bytes) {
+        if (!isClosed) {
+            held.add(bytes);
+        }
+    }
+
+    /** The problem for a new HTTP/2 request, or null if there is room. */
+    @Nullable Problem streamRejection() {
+        return rejectionBeyond(REQUEST_PERCENT);
+    }
+
+    /** The problem for a request that would wait, or null if there is room. */
+    @Nullable Problem waitRejection() {
+        return rejectionBeyond(WAITING_PERCENT);
+    }
+
+    private @Nullable Problem rejectionBeyond(int percent) {
+        return ClientQuotas.rejection(quota.filledBeyond(percent));
+    }
+}
