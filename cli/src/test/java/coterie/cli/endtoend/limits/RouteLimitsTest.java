@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -29,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * No legal request ends a node. Four real nodes have the heap that the launcher gives to 460 MiB. A
  * {@link Crowd} sends each route's largest requests to a replica of their keys, and then to the
- * node that is no replica. {@code -Dlimits.routes=REGEX} selects routes.
+ * node that is no replica. The first case mixes routes, beside a {@link WaitingCrowd}. {@code
+ * -Dlimits.routes=REGEX} selects routes, and {@code mixed} that case.
  */
 class RouteLimitsTest {
     private static final int MEMORY_MIB = 460;
@@ -90,18 +92,29 @@ class RouteLimitsTest {
                 assertSucceeds(cluster, REPLICA, write);
             }
             String selected = System.getProperty("limits.routes", "");
-            return Stream.concat(Stream.of("DynamoDB"), routes().stream())
-                    .filter(route -> route.matches(".*(" + selected + ").*"))
-                    .flatMap(route ->
-                            (route.equals("DynamoDB")
-                                            ? requests.dynamoCases()
-                                            : requests.casesOf(route))
-                                    .stream()
-                                            .map(each ->
-                                                    DynamicTest.dynamicTest(
-                                                            route + ", " + each.name(),
-                                                            () -> check(cluster, route, each))))
-                    .onClose(cluster::close);
+            Predicate<String> isSelected = route -> route.matches(".*(" + selected + ").*");
+            Stream<DynamicTest> mixed =
+                    Stream.of("mixed")
+                            .filter(isSelected)
+                            .map(name ->
+                                    DynamicTest.dynamicTest(
+                                            name, () -> checkMixed(cluster, requests)));
+            Stream<DynamicTest> byRoute =
+                    Stream.concat(Stream.of("DynamoDB"), routes().stream())
+                            .filter(isSelected)
+                            .flatMap(route ->
+                                    (route.equals("DynamoDB")
+                                                    ? requests.dynamoCases()
+                                                    : requests.casesOf(route))
+                                            .stream()
+                                                    .map(each ->
+                                                            DynamicTest.dynamicTest(
+                                                                    route + ", " + each.name(),
+                                                                    () ->
+                                                                            check(
+                                                                                    cluster, route,
+                                                                                    each))));
+            return Stream.concat(mixed, byRoute).onClose(cluster::close);
         } catch (InterruptedException | RuntimeException | Error e) {
             cluster.close();
             throw e;
@@ -135,12 +148,7 @@ class RouteLimitsTest {
                         route,
                         each.name(),
                         node + 1,
-                        responses.stream()
-                                .collect(
-                                        Collectors.groupingBy(
-                                                Response::status,
-                                                TreeMap::new,
-                                                Collectors.counting())),
+                        countByStatus(responses),
                         residentMiB(cluster),
                         (System.nanoTime() - startNanos) / 1_000_000);
 
@@ -161,6 +169,47 @@ class RouteLimitsTest {
         } finally {
             restartCrashedNodes(cluster);
         }
+    }
+
+    /** Deletes are left out, because later cases need what they would delete. */
+    private static void checkMixed(PartitionableCluster cluster, LargestRequests requests)
+            throws Exception {
+        List<Case> cases =
+                Stream.concat(
+                                routes().stream()
+                                        .filter(route -> !route.startsWith("DELETE"))
+                                        .flatMap(route -> requests.casesOf(route).stream()),
+                                requests.dynamoCases().stream())
+                        .filter(Case::mustSucceed)
+                        .toList();
+        Case mixed = new Case("mixed", true, i -> cases.get(i % cases.size()).requests().apply(i));
+        String url = cluster.url(REPLICA);
+        try (WaitingCrowd waiting = new WaitingCrowd(url)) {
+            assertSucceeds(cluster, REPLICA, WaitingCrowd.LOCK_REQUEST);
+            waiting.fill();
+            List<Response> responses = Crowd.send(List.of(url), mixed.requests());
+            System.out.printf(
+                    "mixed, beside %s: %s, %s MiB%n",
+                    waiting, countByStatus(responses), residentMiB(cluster));
+
+            assertThat(responses)
+                    .filteredOn(response -> !isResultOrOverloaded(response, mixed))
+                    .isEmpty();
+            assertThat(responses).anyMatch(response -> response.status() < 300);
+            assertThat(residentMiB(cluster)).allMatch(resident -> resident < MEMORY_MIB);
+            for (Case each : cases) {
+                assertSucceeds(cluster, REPLICA, each.requests().apply(-5));
+            }
+        } finally {
+            restartCrashedNodes(cluster);
+        }
+    }
+
+    private static Map<Integer, Long> countByStatus(List<Response> responses) {
+        return responses.stream()
+                .collect(
+                        Collectors.groupingBy(
+                                Response::status, TreeMap::new, Collectors.counting()));
     }
 
     private static boolean isResultOrOverloaded(Response response, Case each) {
