@@ -26,6 +26,7 @@ import coterie.ring.Key;
 import coterie.ring.await.Await;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;
+import coterie.storage.memory.HeapCost;
 import coterie.telemetry.Logging;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -194,7 +195,7 @@ class DynamoEndpointTest {
             slow.send(
                     request("PutItem", HOST).replace(": 2", ": " + LIMIT_BYTES)
                             + " ".repeat(LIMIT_BYTES - 3));
-            awaitBufferedBytes(bytes -> bytes == LIMIT_BYTES);
+            awaitBufferedBytes(bytes -> bytes == HeapCost.ofArray(LIMIT_BYTES));
 
             assertError(call("GetItem", HOST), 400, "Throttling");
 

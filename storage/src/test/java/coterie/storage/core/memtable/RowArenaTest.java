@@ -3,6 +3,7 @@ package coterie.storage.core.memtable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.storage.memory.HeapCost;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -67,7 +68,7 @@ final class RowArenaTest {
         long allocated = 0;
         while (arena.bytes() < 32 * MIB) {
             byte[] chunk = addRowAndGetChunk(length);
-            allocated += arrays.add(chunk) ? chunk.length : 0;
+            allocated += arrays.add(chunk) ? HeapCost.ofArray(chunk.length) : 0;
             assertThat(allocated).isBetween(arena.bytes(), arena.bytes() * 3 / 2 + (64 << 10));
         }
     }
