@@ -27,7 +27,7 @@ final class Waiters {
     private static final long MAX_WAIT_NANOS = 60_000_000_000L;
 
     /** The heap of a waiter, in addition to its key. */
-    private static final int WAITER_BYTES = 1 << 10;
+    private static final long WAITER_BYTES = 1 << 10;
 
     private final ShardContext shard;
     private final ChangeListener listener;

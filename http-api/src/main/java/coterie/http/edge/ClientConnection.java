@@ -70,7 +70,16 @@ public final class ClientConnection {
     ClientConnection countedIn(ConnectionQuotas quotas) {
         if (memory == null) {
             headerLimiter.countIn(quotas.headers());
-            memory = new ConnectionMemory(channel, quotas.quotaOf(channel), this);
+            memory =
+                    new ConnectionMemory(
+                            channel,
+                            quotas.quotaOf(channel),
+                            this::serveOneRequest,
+                            exhausted ->
+                                    rejectAndClose(
+                                            Objects.requireNonNull(
+                                                    ClientQuotas.rejection(exhausted))),
+                            this::forceClose);
             memory.attach();
         }
         return this;
@@ -82,7 +91,7 @@ public final class ClientConnection {
 
     /** Throws {@link RequestRejectedException} if there is no memory for an HTTP/2 request. */
     void requireRoomForStream() {
-        Problem problem = memory().streamRejection();
+        Problem problem = ClientQuotas.rejection(memory().exhaustedForStream());
         if (problem != null) {
             throw new RequestRejectedException(problem);
         }
@@ -90,7 +99,7 @@ public final class ClientConnection {
 
     /** Why no further request may wait for a change or a lock, or null if there is room. */
     public @Nullable Problem waitRejection() {
-        return memory().waitRejection();
+        return ClientQuotas.rejection(memory().exhaustedForWait());
     }
 
     /** Counts a positive or negative change in the heap that waiting requests hold. */
@@ -140,7 +149,7 @@ public final class ClientConnection {
     }
 
     /** Keeps the connection from becoming idle, before and after its first request. */
-    void serveOneRequest() {
+    private void serveOneRequest() {
         if (firstRequestTimer == null) {
             firstRequestTimer = closeAfterDelay();
         }

@@ -1,6 +1,5 @@
 package coterie.http.edge;
 
-import coterie.http.protocol.Problem;
 import coterie.storage.memory.Quota;
 import coterie.storage.memory.Reservation;
 import io.netty.channel.Channel;
@@ -8,6 +7,7 @@ import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.ssl.SslHandler;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,14 +46,23 @@ final class ConnectionMemory {
     private final Channel channel;
     private final Quota quota;
     private final Reservation held;
-    private final ClientConnection client;
+    private final Runnable serveOneRequest;
+    private final Consumer<Quota> rejectAndClose;
+    private final Runnable forceClose;
     private boolean isClosed;
 
-    ConnectionMemory(Channel channel, Quota quota, ClientConnection client) {
+    ConnectionMemory(
+            Channel channel,
+            Quota quota,
+            Runnable serveOneRequest,
+            Consumer<Quota> rejectAndClose,
+            Runnable forceClose) {
         this.channel = channel;
         this.quota = quota;
         this.held = new Reservation(quota);
-        this.client = client;
+        this.serveOneRequest = serveOneRequest;
+        this.rejectAndClose = rejectAndClose;
+        this.forceClose = forceClose;
     }
 
     void attach() {
@@ -83,7 +92,7 @@ final class ConnectionMemory {
                             public void onStreamActive(Http2Stream stream) {
                                 add(STREAM_BYTES);
                                 if (quota.filledBeyond(100) != null) {
-                                    channel.eventLoop().execute(client::forceClose);
+                                    channel.eventLoop().execute(forceClose);
                                 }
                             }
 
@@ -96,13 +105,13 @@ final class ConnectionMemory {
 
     private void addConnection(int bytes) {
         add(bytes);
-        Problem rejection = rejectionBeyond(REQUEST_PERCENT);
+        Quota exhausted = quota.filledBeyond(REQUEST_PERCENT);
         if (quota.filledBeyond(EXCESS_PERCENT) != null) {
-            client.forceClose();
-        } else if (rejection != null) {
-            client.rejectAndClose(rejection);
+            forceClose.run();
+        } else if (exhausted != null) {
+            rejectAndClose.accept(exhausted);
         } else if (quota.filledBeyond(KEEP_ALIVE_PERCENT) != null) {
-            client.serveOneRequest();
+            serveOneRequest.run();
         }
     }
 
@@ -113,17 +122,13 @@ final class ConnectionMemory {
         }
     }
 
-    /** The problem for a new HTTP/2 request, or null if there is room. */
-    @Nullable Problem streamRejection() {
-        return rejectionBeyond(REQUEST_PERCENT);
+    /** The quota that has no room for a new HTTP/2 request, or null. */
+    @Nullable Quota exhaustedForStream() {
+        return quota.filledBeyond(REQUEST_PERCENT);
     }
 
-    /** The problem for a request that would wait, or null if there is room. */
-    @Nullable Problem waitRejection() {
-        return rejectionBeyond(WAITING_PERCENT);
-    }
-
-    private @Nullable Problem rejectionBeyond(int percent) {
-        return ClientQuotas.rejection(quota.filledBeyond(percent));
+    /** The quota that has no room for another waiting request, or null. */
+    @Nullable Quota exhaustedForWait() {
+        return quota.filledBeyond(WAITING_PERCENT);
     }
 }

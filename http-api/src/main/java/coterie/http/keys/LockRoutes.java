@@ -164,12 +164,7 @@ public final class LockRoutes {
         }
         String lock = "lock '" + request.name() + "'";
         switch (outcome) {
-            case LockOutcome.Held lease -> {
-                Map<String, Object> document = new LinkedHashMap<>();
-                document.put("token", lease.token());
-                document.put("ttl", LockBody.formatDuration(lease.ttl()));
-                exchange.sendJson(200, document);
-            }
+            case LockOutcome.Held lease -> exchange.sendJson(200, document(lease));
             case LockOutcome.Holder holder -> {
                 Map<String, Object> document = new LinkedHashMap<>();
                 document.put("owner", holder.owner());
@@ -179,10 +174,8 @@ public final class LockRoutes {
             }
             case LockOutcome.Free _ -> exchange.sendProblem(Problem.notFound(lock + " is free"));
             case LockOutcome.Released _ -> exchange.end(204);
-            case LockOutcome.Locked _ when waitRejection != null -> {
-                exchange.framing().setConnectionClose();
-                exchange.sendProblem(waitRejection);
-            }
+            case LockOutcome.Locked _ when waitRejection != null ->
+                    exchange.sendProblem(waitRejection);
             case LockOutcome.Locked locked ->
                     exchange.sendProblem(
                             Problem.of(
@@ -214,6 +207,13 @@ public final class LockRoutes {
                 exchange.sendProblem(FailureMapper.problem(failed.failure(), isWrite));
             }
         }
+    }
+
+    private static Map<String, Object> document(LockOutcome.Held lease) {
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("token", lease.token());
+        document.put("ttl", LockBody.formatDuration(lease.ttl()));
+        return document;
     }
 
     /**
