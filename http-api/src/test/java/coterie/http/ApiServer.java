@@ -103,7 +103,8 @@ public final class ApiServer implements AutoCloseable {
     /** The steps that cluster backups have taken. */
     public final BlockingQueue<String> backupSteps = new LinkedBlockingQueue<>();
 
-    private final Vertx vertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
+    private final Vertx vertx =
+            Vertx.vertx(new VertxOptions().setEventLoopPoolSize(4).setPreferNativeTransport(true));
     private final HttpEdge edge;
     private final HttpApi.Dependencies dependencies;
     private final int port;

@@ -224,4 +224,35 @@ class ClusterMetadataTest {
                 .isEqualTo(RingChangeResult.Reason.CONFLICT);
         assertThat(result.state().membership()).isEqualTo(fiveMembers.membership());
     }
+
+    /** Steps and steps back name the current epoch, so that most of them apply. */
+    @Test
+    void postponedChangesKeepTheirInvariantsAndSurviveTheCodec() {
+        Property.forAll(
+                300,
+                Gen.lists(COMMANDS, 0, 60),
+                commands -> {
+                    ClusterMetadata state =
+                            initialMetadata(4, 16).upgradedTo(ClusterVersion.LATEST);
+                    for (Command drawn : commands) {
+                        Epoch epoch = state.membership().epoch();
+                        Command command =
+                                switch (drawn) {
+                                    case Command.Begin begin when begin.address() != null ->
+                                            new Command.Enlist(begin);
+                                    case Command.Advance _, Command.Dropped _, Command.Identify _ ->
+                                            new Command.Advance(epoch);
+                                    case Command.SetDisk _ -> new Command.StepBack(epoch);
+                                    default -> drawn;
+                                };
+                        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command)))
+                                .isEqualTo(command);
+                        state = state.apply(command).state();
+                        assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state)))
+                                .isEqualTo(state);
+                        assertThat(state.addresses().keySet())
+                                .isEqualTo(state.membership().states().keySet());
+                    }
+                });
+    }
 }

@@ -76,11 +76,8 @@ public final class MetadataExamples {
                     case 17 -> new Command.RaiseFencingFloor(random.nextLong(1L << 53));
                     case 14 -> new Command.Identify(new ClusterId("00000000000000a" + nodeNumber));
                     case 15, 16 -> new Command.SetDisk(id(nodeNumber), random.nextInt(2));
-                    case 0 -> new Command.Begin(new RingChange.Join(member), address(nodeNumber));
-                    case 1 ->
-                            new Command.Enlist(
-                                    new Command.Begin(
-                                            new RingChange.Join(member), address(nodeNumber)));
+                    case 0, 1 ->
+                            new Command.Begin(new RingChange.Join(member), address(nodeNumber));
                     case 2 -> new Command.Begin(new RingChange.Leave(id(nodeNumber), true), null);
                     case 3 -> new Command.Begin(new RingChange.Remove(id(nodeNumber), false), null);
                     case 4 ->
@@ -91,10 +88,7 @@ public final class MetadataExamples {
                                             random.nextBoolean()),
                                     address(nodeNumber));
                     case 5 -> new Command.Begin(new RingChange.Reshape(member), null);
-                    case 6 ->
-                            random.nextBoolean()
-                                    ? new Command.Cancel()
-                                    : new Command.StepBack(new Epoch(1 + random.nextInt(9)));
+                    case 6 -> new Command.Cancel();
                     case 11 ->
                             new Command.SetMember(
                                     id(nodeNumber),

@@ -61,6 +61,10 @@ public final class AdmissionControl {
             post(shares.end(this, work, nanoClock.getAsLong()));
         }
 
+        private void release() {
+            post(shares.release(this, nanoClock.getAsLong()));
+        }
+
         private void proceed() {
             if (state() == State.SHED) {
                 meter.recordShed(count);
@@ -208,7 +212,7 @@ public final class AdmissionControl {
         if (exchange.telemetry().lane() == Lane.WAIT && !exchange.telemetry().isWatch()) {
             var _ =
                     exchange.eventLoop()
-                            .schedule(() -> turn.end(0), WAIT_WORK_MILLIS, TimeUnit.MILLISECONDS);
+                            .schedule(turn::release, WAIT_WORK_MILLIS, TimeUnit.MILLISECONDS);
         }
         try {
             onAdmitted.accept(turn.remainingNanos());

@@ -41,7 +41,7 @@ public final class ClientConnection {
     private @Nullable Problem rejection;
     private final Counter forcedCloses;
     private final HeaderMemoryLimiter headerLimiter;
-    private @Nullable ConnectionMemory memory;
+    private final ConnectionMemory memory;
     private @Nullable String certificateName;
 
     /** Closes a connection that may serve only one request, unless that request arrives. */
@@ -50,7 +50,8 @@ public final class ClientConnection {
     ClientConnection(
             Channel channel,
             Function<MultiMap, ClientQuotas.Sender> senders,
-            Quota headerBytes,
+            ClientQuotas.QuotaSet quotas,
+            Quota pooledHeaders,
             Duration slowTimeout,
             Counter forcedCloses) {
         this.channel = channel;
@@ -58,40 +59,32 @@ public final class ClientConnection {
         this.slowTimeout = slowTimeout;
         this.forcedCloses = forcedCloses;
         this.headerLimiter =
-                new HeaderMemoryLimiter(channel, headerBytes, slowTimeout, this::forceClose);
+                new HeaderMemoryLimiter(
+                        channel,
+                        quotas.headerBytes(),
+                        pooledHeaders,
+                        slowTimeout,
+                        this::forceClose);
+        this.memory =
+                new ConnectionMemory(
+                        channel,
+                        quotas.connectionBytes(),
+                        this::serveOneRequest,
+                        exhausted ->
+                                rejectAndClose(
+                                        Objects.requireNonNull(ClientQuotas.rejection(exhausted))),
+                        this::forceClose);
     }
 
     void attach() {
         channel.attr(KEY).set(this);
         var _ = channel.closeFuture().addListener(_ -> headerLimiter.updateUsage());
-    }
-
-    /** Counts the connection in the node's memory pool, unless it is counted already. */
-    ClientConnection countedIn(ConnectionQuotas quotas) {
-        if (memory == null) {
-            headerLimiter.countIn(quotas.headers());
-            memory =
-                    new ConnectionMemory(
-                            channel,
-                            quotas.quotaOf(channel),
-                            this::serveOneRequest,
-                            exhausted ->
-                                    rejectAndClose(
-                                            Objects.requireNonNull(
-                                                    ClientQuotas.rejection(exhausted))),
-                            this::forceClose);
-            memory.attach();
-        }
-        return this;
-    }
-
-    private ConnectionMemory memory() {
-        return Objects.requireNonNull(memory);
+        memory.attach();
     }
 
     /** Throws {@link RequestRejectedException} if there is no memory for an HTTP/2 request. */
     void requireRoomForStream() {
-        Problem problem = ClientQuotas.rejection(memory().exhaustedForStream());
+        Problem problem = ClientQuotas.rejection(memory.exhaustedForStream());
         if (problem != null) {
             throw new RequestRejectedException(problem);
         }
@@ -99,12 +92,12 @@ public final class ClientConnection {
 
     /** Why no further request may wait for a change or a lock, or null if there is room. */
     public @Nullable Problem waitRejection() {
-        return ClientQuotas.rejection(memory().exhaustedForWait());
+        return ClientQuotas.rejection(memory.exhaustedForWait());
     }
 
     /** Counts a positive or negative change in the heap that waiting requests hold. */
     public void addWaitingBytes(long bytes) {
-        memory().add(bytes);
+        memory.add(bytes);
     }
 
     /** The average heap of the headers of this connection's requests. */
@@ -134,7 +127,7 @@ public final class ClientConnection {
     /** Called once the TLS handshake, if any, has finished. */
     void onHttpReady() {
         headerLimiter.attach();
-        memory().onHttpReady();
+        memory.onHttpReady();
     }
 
     /**

@@ -33,6 +33,7 @@ final class ClientQuotas {
      */
     record QuotaSet(
             Quota connections,
+            Quota connectionBytes,
             Quota requests,
             Quota watchers,
             Quota headerBytes,
@@ -49,6 +50,7 @@ final class ClientQuotas {
     private final ClientLimits limits;
     private final int maxValueBytes;
     private final QuotaSet nodeQuotas;
+    private final Quota pooledHeaders;
     private final Quota excessConnections = new Quota("connections", MAX_EXCESS_CONNECTIONS);
 
     /** An entry lives as long as a connection or a request refers to it. */
@@ -64,9 +66,11 @@ final class ClientQuotas {
     ClientQuotas(ClientLimits limits, NodeMemory memory, int maxValueBytes, Meters meters) {
         this.limits = limits;
         this.maxValueBytes = maxValueBytes;
+        this.pooledHeaders = memory.headers();
         this.nodeQuotas =
                 new QuotaSet(
                         new Quota("connections", limits.connections()),
+                        memory.connections(),
                         new Quota("requests", limits.requests()),
                         new Quota("watchers", limits.watchers()),
                         new Quota("request header bytes", limits.bytes()),
@@ -74,6 +78,10 @@ final class ClientQuotas {
                         memory.responses());
         meters.gauge(
                 "coterie.http.connections", "Client connections", nodeQuotas.connections()::used);
+        meters.gauge(
+                "coterie.http.connection.bytes",
+                "Heap of client connections, their streams and their waiting requests",
+                memory.connections()::used);
         meters.gauge(
                 "coterie.http.watchers",
                 "Requests that wait for a change",
@@ -127,11 +135,16 @@ final class ClientQuotas {
         Problem rejection = rejection(quotas.connections().acquire(1));
         ClientConnection client =
                 new ClientConnection(
-                        channel, senders, quotas.headerBytes(), limits.slowTimeout(), forcedCloses);
-        client.attach();
+                        channel,
+                        senders,
+                        quotas,
+                        pooledHeaders,
+                        limits.slowTimeout(),
+                        forcedCloses);
         if (rejection != null) {
             client.rejectAndClose(rejection);
         }
+        client.attach();
         if (rejection == null || excessConnections.acquire(1) == null) {
             Quota acquiredQuota = rejection == null ? quotas.connections() : excessConnections;
             var _ = channel.closeFuture().addListener(_ -> acquiredQuota.release(1));
@@ -156,6 +169,7 @@ final class ClientQuotas {
         int percent = limits.clientPercent();
         return new QuotaSet(
                 nodeQuotas.connections().newShare(percent, 1),
+                nodeQuotas.connectionBytes().newShare(percent, 1),
                 nodeQuotas.requests().newShare(percent, 1),
                 nodeQuotas.watchers().newShare(percent, 1),
                 nodeQuotas.headerBytes().newShare(percent, 1),

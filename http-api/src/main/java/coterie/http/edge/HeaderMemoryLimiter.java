@@ -59,6 +59,7 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
     private final Quota quota;
+    private final Quota pool;
     private final Duration slowTimeout;
     private final Runnable forceClose;
     private long partialFrameBytes;
@@ -71,19 +72,18 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
     private boolean isInBody;
     private boolean isDraining;
     private @Nullable Future<?> timer;
-    private @Nullable Quota pool;
     private @Nullable ByteBuf lineBuffer;
 
-    HeaderMemoryLimiter(Channel channel, Quota quota, Duration slowTimeout, Runnable forceClose) {
+    /**
+     * @param pool also counts the headers, but does not limit them
+     */
+    HeaderMemoryLimiter(
+            Channel channel, Quota quota, Quota pool, Duration slowTimeout, Runnable forceClose) {
         this.channel = channel;
         this.quota = quota;
+        this.pool = pool;
         this.slowTimeout = slowTimeout;
         this.forceClose = forceClose;
-    }
-
-    /** Also counts the headers in this quota. Must be called before anything is read. */
-    void countIn(Quota poolQuota) {
-        pool = poolQuota;
     }
 
     long bytesPerRequest() {
@@ -232,9 +232,7 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         if (deltaBytes != 0) {
             quota.forceAcquire(deltaBytes);
             countedBytes += deltaBytes;
-            if (pool != null) {
-                pool.forceAcquire(deltaBytes);
-            }
+            pool.forceAcquire(deltaBytes);
         }
         if (incompleteBytes == 0 || pendingRequests > 0 || !channel.isOpen()) {
             stopTimer();

@@ -78,7 +78,6 @@ public final class HttpEdge {
     private final AdmissionControl admission;
     private final RequestTelemetry.Sinks sinks;
     private final ClientQuotas clientQuotas;
-    private final ConnectionQuotas connectionQuotas;
     private final Vertx vertx;
     private final Duration idleTimeout;
     private final Router routes;
@@ -112,7 +111,6 @@ public final class HttpEdge {
                         new ClusterHeader(cluster, bootstrapId),
                         spans);
         this.clientQuotas = new ClientQuotas(limits, memory, maxValueBytes, meters);
-        this.connectionQuotas = new ConnectionQuotas(limits, memory, meters);
         RequestFilter filter =
                 new RequestFilter(
                         access.hosts(),
@@ -170,7 +168,7 @@ public final class HttpEdge {
                     Channel channel = VertxInternals.channel(connection);
                     channel.config().setRecvByteBufAllocator(READ_ALLOCATOR);
                     onConnection.accept(connection);
-                    clientQuotas.connectionOf(channel).countedIn(connectionQuotas).onHttpReady();
+                    clientQuotas.connectionOf(channel).onHttpReady();
                 });
     }
 
@@ -180,7 +178,7 @@ public final class HttpEdge {
      */
     public void onAccepted(Channel channel) {
         channel.config().setRecvByteBufAllocator(READ_ALLOCATOR);
-        clientQuotas.connectionOf(channel).countedIn(connectionQuotas).onAccepted();
+        clientQuotas.connectionOf(channel).onAccepted();
     }
 
     public int requestsInFlight() {

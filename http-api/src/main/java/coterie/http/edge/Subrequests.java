@@ -8,6 +8,7 @@ import coterie.http.protocol.RequestRejectedException;
 import coterie.http.usage.RejectedUse;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.Use;
+import coterie.node.admission.Lane;
 import coterie.node.admission.Work;
 import coterie.ring.Key;
 import coterie.storage.memory.BatchingMailbox;
@@ -185,6 +186,9 @@ public final class Subrequests<R extends Subrequests.Result> {
         this.sink = sink;
         this.hasStarted = exchange.hasTurn();
         this.bucket = hasStarted ? exchange.telemetry().bucket() : null;
+        if (exchange.telemetry().lane() == Lane.SCAN) {
+            exchange.endTurn();
+        }
         this.requestQuota = exchange.sender().quotas().requests();
         this.responseQuota = exchange.sender().quotas().bytesOut();
         this.completions = new BatchingMailbox<>(exchange::runOnEventLoop, this::completeAndResume);
@@ -200,7 +204,7 @@ public final class Subrequests<R extends Subrequests.Result> {
         exchange.runGuarded(this::advance);
         isAdvancing = false;
         // The first group has queued by now, so no new batch takes the room that this frees.
-        exchange.endTurn(exchange.telemetry().operation() != ApiOperation.BATCH);
+        exchange.endTurn(false);
         if (runningCount == 0 && (exchange.isDone() || window.isEmpty())) {
             hasEnded = true;
             window.stream().map(slot -> slot.result).forEach(this::release);
@@ -290,7 +294,8 @@ public final class Subrequests<R extends Subrequests.Result> {
         if (hasStarted) {
             failNextGroup(count, Problem.overloaded());
         } else {
-            exchange.telemetry().setUse(startable.element().request.use());
+            Use use = startable.element().request.use();
+            exchange.telemetry().setUse(use != null ? use : RejectedUse.withoutBucket(Kind.WRITE));
             exchange.sendProblem(Problem.overloaded());
         }
         resume();

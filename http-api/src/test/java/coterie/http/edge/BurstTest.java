@@ -18,10 +18,10 @@ import org.junit.jupiter.api.Test;
 /** Many clients that send requests at the same moment. */
 class BurstTest {
 
-    /** How many requests of one caller an idle node starts at once. */
-    private static final int STARTS = 64;
+    /** How many requests of one caller an idle node with four event loops starts at once. */
+    private static final int STARTS = 128;
 
-    private static final int CLIENTS = 3 * STARTS;
+    private static final int CLIENTS = STARTS + 64;
 
     /**
      * Sized so that one burst fits the body quota, but not if an earlier burst leaked its quota.
@@ -63,7 +63,7 @@ class BurstTest {
     }
 
     @Test
-    void burstLargerThanOneIterationIsFullyServed() {
+    void burstLargerThanTheWindowIsFullyServed() {
         assertThat(burst("GET", "", "")).allMatch(response -> response.status() == 404);
         assertThat(burst("DELETE", "", "")).allMatch(response -> response.status() == 204);
     }
@@ -140,19 +140,17 @@ class BurstTest {
     }
 
     @Test
-    void shedItemsOfABatchCountEvenIfTheyAreInvalid() {
+    void shedBatchIsRejectedAsAWholeAndCountsEvenIfItsItemsAreInvalid() {
         api.edge().admission().setClock(() -> nanos.addAndGet(1_000_000));
-        String body = "{'op':'get','bucket':'b','key':''}".replace('\'', '"');
+        String body =
+                "{'op':'get','bucket':'b','key':''}".replace('\'', '"').concat("\n").repeat(4);
         String request =
                 "POST /v1/batch HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\n"
                         + "Coterie-Timeout-Ms: 1\r\nContent-Length: %s\r\n\r\n%s"
                                 .formatted(body.length(), body);
         api.whileEventLoopsAreBlocked(() -> clients.forEach(client -> client.send(request)));
 
-        long shed =
-                clients.stream()
-                        .filter(client -> client.receive().text().contains("overloaded"))
-                        .count();
+        long shed = clients.stream().filter(client -> client.receive().status() == 429).count();
 
         assertThat(shed).isPositive();
         assertThat(api.edge().usage().report().rows())

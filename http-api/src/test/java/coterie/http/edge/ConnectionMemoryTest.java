@@ -174,7 +174,12 @@ class ConnectionMemoryTest {
     void decoderKeepsNoLargeBufferAfterALongHeader() {
         HttpRequestDecoder decoder = new HttpRequestDecoder();
         EmbeddedChannel channel = new EmbeddedChannel(decoder);
-        new HeaderMemoryLimiter(channel, new Quota("bytes", 1 << 20), Duration.ofHours(1), () -> {})
+        new HeaderMemoryLimiter(
+                        channel,
+                        new Quota("bytes", 1 << 20),
+                        new Quota("pool", 1 << 20),
+                        Duration.ofHours(1),
+                        () -> {})
                 .attach();
         String value = "x".repeat(8_000);
 

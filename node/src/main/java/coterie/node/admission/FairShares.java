@@ -43,6 +43,12 @@ public final class FairShares {
     /** Bounds the search for a caller that may start, if thousands wait. */
     private static final int MAX_PASSED_PARTS = 8;
 
+    /**
+     * A caller that has started nothing for this long waits for replicas, and does not use the
+     * node.
+     */
+    private static final long STALL_NANOS = 1_000_000_000;
+
     private static final long SWEEP_NANOS = 10_000_000_000L;
 
     /**
@@ -62,6 +68,11 @@ public final class FairShares {
     private final Share root = new Share(null);
     private final Window window;
     private long reserveUsed;
+
+    /** The weight of the stalled callers, which leaves the others their room. */
+    private long stalledWeight;
+
+    private long stallCheckNanos;
     private long tickedNanos;
     private long sweptNanos;
 
@@ -71,6 +82,7 @@ public final class FairShares {
     public FairShares(int loops, long nowNanos) {
         this.window = new Window(loops, nowNanos);
         this.tickedNanos = nowNanos;
+        this.stallCheckNanos = nowNanos;
         this.sweptNanos = nowNanos;
     }
 
@@ -99,6 +111,7 @@ public final class FairShares {
             lane.estimate = kind.initialEstimate();
         }
         ticket.lane = lane;
+        ticket.mayWaitForChange = kind == Lane.WAIT;
         ticket.arrivedNanos = nowNanos;
         long work = estimate(ticket);
         boolean isSmall = bucketShare.waitingCount == 0 && work <= LIGHT_WORK;
@@ -145,14 +158,24 @@ public final class FairShares {
         }
         ticket.state = Ticket.State.ENDED;
         Share lane = laneOf(ticket);
-        lane.addRunning(-ticket.weight);
-        reserveUsed -= ticket.usesReserve ? ticket.weight : 0;
         if (work > 0) {
             long each = Math.max(1, work / ticket.count);
             lane.estimate = lane.hasMeasurement ? (3 * lane.estimate + each) / 4 : each;
             lane.hasMeasurement = true;
         }
-        recordLatency(ticket, work > 0, nowNanos);
+        if (!ticket.hasBeenReleased) {
+            recordLatency(ticket, work > 0 && !ticket.mayWaitForChange, nowNanos);
+        }
+        return release(ticket, nowNanos);
+    }
+
+    /** Frees the room of a started request that may be idle now. Its work counts when it ends. */
+    public synchronized List<Ticket> release(Ticket ticket, long nowNanos) {
+        ticket.hasBeenReleased = true;
+        laneOf(ticket).addRunning(-ticket.weight);
+        reserveUsed -= ticket.usesReserve ? ticket.weight : 0;
+        stalledWeight -= callerOf(ticket).isStalled ? ticket.weight : 0;
+        ticket.weight = 0;
         return startWaiting(nowNanos);
     }
 
@@ -206,15 +229,17 @@ public final class FairShares {
      */
     private @Nullable Ticket nextToStart(long nowNanos) {
         int passed = 0;
+        boolean isFirst = true;
         for (Share caller : root.waitingParts) {
             if (hasRoom(caller)) {
                 Ticket next =
                         Objects.requireNonNull(
                                 caller.waitingParts.first().waitingParts.first().next());
-                if (passed == 0 || !window.isCongested(nowNanos) || estimate(next) <= maxWeight()) {
+                if (isFirst || !window.isCongested(nowNanos) || estimate(next) <= maxWeight()) {
                     return next;
                 }
             }
+            isFirst &= caller.isStalled;
             if (++passed == MAX_PASSED_PARTS) {
                 break;
             }
@@ -240,6 +265,13 @@ public final class FairShares {
         tickedNanos = nowNanos;
         window.adjust(delayNanos, root.waitingCount > 0, nowNanos);
         window.recordUse(root.running);
+        if (nowNanos - stallCheckNanos > STALL_NANOS / 8) {
+            stallCheckNanos = nowNanos;
+            for (Share caller : root.parts.values()) {
+                setStalled(
+                        caller, caller.running > 0 && nowNanos - caller.startedNanos > STALL_NANOS);
+            }
+        }
         List<Ticket> decided = new ArrayList<>();
         shedLate(root, nowNanos, decided);
         decided.addAll(startWaiting(nowNanos));
@@ -280,7 +312,7 @@ public final class FairShares {
     }
 
     private boolean hasRoom(Share caller) {
-        return caller.running < window.size() - root.running;
+        return caller.running < window.size() - (root.running - stalledWeight);
     }
 
     /** No request fills the window, however large it is. */
@@ -291,12 +323,22 @@ public final class FairShares {
     private void start(Ticket ticket, long work, long nowNanos) {
         ticket.weight = Math.min(work, maxWeight());
         ticket.waitedNanos = nowNanos - ticket.arrivedNanos;
+        Share caller = callerOf(ticket);
+        setStalled(caller, false);
+        caller.startedNanos = nowNanos;
         laneOf(ticket).addRunning(ticket.weight);
         window.recordUse(root.running);
         Share bucket = bucketOf(ticket);
         bucket.started += ticket.count;
         bucket.waitedNanos += ticket.count * ticket.waitedNanos;
         ticket.state = Ticket.State.RUNNING;
+    }
+
+    private void setStalled(Share caller, boolean isStalled) {
+        if (caller.isStalled != isStalled) {
+            caller.isStalled = isStalled;
+            stalledWeight += isStalled ? caller.running : -caller.running;
+        }
     }
 
     private static void shed(Ticket ticket) {
@@ -315,6 +357,10 @@ public final class FairShares {
 
     private static Share laneOf(Ticket ticket) {
         return Objects.requireNonNull(ticket.lane);
+    }
+
+    private static Share callerOf(Ticket ticket) {
+        return Objects.requireNonNull(bucketOf(ticket).parent);
     }
 
     private static Share bucketOf(Ticket ticket) {

@@ -21,6 +21,8 @@ final class Share {
             Comparator.<Share>comparingLong(share -> share.position)
                     .thenComparingLong(share -> share.sequence);
 
+    private static final long MAX_LEAD = 2_048 * Work.REQUEST;
+
     final @Nullable Share parent;
     final Map<Object, Share> parts = new HashMap<>(2);
 
@@ -43,6 +45,10 @@ final class Share {
     /** The weight of the requests in flight. */
     long running;
 
+    /** When a caller last started a request, and whether that is long ago. */
+    long startedNanos;
+
+    boolean isStalled;
     int waitingCount;
     boolean wasUsed;
 
@@ -95,8 +101,8 @@ final class Share {
     }
 
     /**
-     * A part that passes a blocked one is charged from that one's position. The time that a blocked
-     * part cannot use therefore never becomes a debt of the others.
+     * A part that passes a blocked one gets only a limited lead. The time that a part cannot use
+     * while its replicas hang therefore does not become a lasting debt of the others.
      *
      * @param work 0 for a request that is shed
      */
@@ -108,7 +114,7 @@ final class Share {
         if (work > 0) {
             parent.clock = parent.waitingParts.first().position;
             parent.waitingParts.remove(this);
-            position = parent.clock + work;
+            position = Math.min(position, parent.clock + MAX_LEAD) + work;
             if (waitingCount > 0) {
                 join(parent);
             }

@@ -29,6 +29,8 @@ public class Ticket {
     long weight;
 
     boolean usesReserve;
+    boolean mayWaitForChange;
+    boolean hasBeenReleased;
 
     /** Whether its bucket had almost nothing in flight, while others had more. */
     boolean isLight;

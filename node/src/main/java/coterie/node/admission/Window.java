@@ -18,8 +18,8 @@ final class Window {
     /** Otherwise, longer queues are worth more, because they fill messages and disk writes. */
     private static final long UNSHARED_DELAY_NANOS = 50_000_000;
 
-    /** Even the fastest request of a round must take this long to count as evidence. */
-    private static final long SLOW_ROUND_NANOS = 1_000_000_000;
+    /** Requests that take this long count as evidence, unless faster ones end meanwhile. */
+    private static final long SLOW_NANOS = 1_000_000_000;
 
     /** A round without any reply ends after this time, because the replicas may be frozen. */
     private static final long SILENT_ROUND_NANOS = 250_000_000;
@@ -50,6 +50,7 @@ final class Window {
     private long latencyNanos;
 
     private boolean hasNewLatency;
+    private long fastEndNanos;
 
     Window(int loops, long nowNanos) {
         this.sharedMin = (long) SHARED_MIN_PER_LOOP * Math.max(2, loops);
@@ -59,6 +60,7 @@ final class Window {
         this.sharedNanos = nowNanos - MEMORY_NANOS;
         this.shrunkNanos = nowNanos - MEMORY_NANOS;
         this.roundStartNanos = nowNanos;
+        this.fastEndNanos = nowNanos;
     }
 
     long size() {
@@ -93,6 +95,7 @@ final class Window {
         long nanos = nowNanos - startedNanos;
         latencyNanos = hasNewLatency ? Math.min(latencyNanos, nanos) : nanos;
         hasNewLatency = true;
+        fastEndNanos = nanos < SLOW_NANOS ? nowNanos : fastEndNanos;
         hasRoundEnded |= startedNanos - roundStartNanos >= 0;
     }
 
@@ -105,7 +108,7 @@ final class Window {
         long floor = isShared ? Math.min(min, size) : min;
         long roundNanos = nowNanos - roundStartNanos;
         if (delayNanos > (isShared ? SHARED_DELAY_NANOS : UNSHARED_DELAY_NANOS)
-                || (hasNewLatency && latencyNanos > SLOW_ROUND_NANOS)) {
+                || (hasNewLatency && nowNanos - fastEndNanos > SLOW_NANOS)) {
             shrinkTo(Math.max(floor, size - size / 4), nowNanos);
         } else if (!hasWaiting) {
             size = Math.max(floor, size > 4 * peakUse ? size - size / 64 : size);

@@ -43,9 +43,6 @@ import org.jspecify.annotations.Nullable;
 public final class DynamoEndpoint implements RpcApi {
 
     /**
-     * The request timeout, from which admission control derives how long a request may be queued.
-     */
-    /**
      * An operation's own 5 s begin after its wait, so that must be short enough to fit the SDKs'
      * timeouts too.
      */

@@ -6,7 +6,7 @@ import coterie.ring.Key;
 import coterie.storage.memory.Quota;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.ReplicatedRecord;
-import coterie.storage.version.Content;
+import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -58,8 +58,7 @@ public final class RenderedMapCache {
         }
         // The digest does not cover the expiry of a plain value beside the map.
         if (!isWorthCaching(stored)
-                || stored.values().stream()
-                        .anyMatch(sibling -> sibling.value() instanceof Content)) {
+                || stored.values().stream().anyMatch(RenderedMapCache::isPlainValue)) {
             return MapDocument.clientView(stored);
         }
         VersionDigest digest = digestOf(key, stored);
@@ -79,6 +78,12 @@ public final class RenderedMapCache {
                 Math.toIntExact(ENTRY_OVERHEAD_BYTES + key.bytes().length + view.heapBytes());
         quota.forceAcquire(heapBytes);
         return new Entry(digest, view, heapBytes);
+    }
+
+    private static boolean isPlainValue(Sibling sibling) {
+        return !sibling.isTombstone()
+                && !sibling.value().isMapEntry()
+                && !sibling.value().outlivesMap();
     }
 
     private static boolean isWorthCaching(Siblings stored) {
