@@ -223,25 +223,25 @@ public final class FairShares {
     }
 
     /**
-     * A caller without room is passed, so that its slow replicas stall nobody else. But a request
-     * that is larger than its weight says would then take more than its share, so on a congested
-     * node it waits for its turn.
+     * A caller without room is passed, so that the node never idles while its replicas are slow. If
+     * the node has enough to do, the others may get only one window of work ahead of it, unless it
+     * seems to stall.
      */
     private @Nullable Ticket nextToStart(long nowNanos) {
+        Share blocked = null;
         int passed = 0;
-        boolean isFirst = true;
         for (Share caller : root.waitingParts) {
-            if (hasRoom(caller)) {
-                Ticket next =
-                        Objects.requireNonNull(
-                                caller.waitingParts.first().waitingParts.first().next());
-                if (isFirst || !window.isCongested(nowNanos) || estimate(next) <= maxWeight()) {
-                    return next;
-                }
-            }
-            isFirst &= caller.isStalled;
-            if (++passed == MAX_PASSED_PARTS) {
+            if (passed++ == MAX_PASSED_PARTS
+                    || (blocked != null
+                            && window.isBusy()
+                            && caller.leadOver(blocked) > window.size())) {
                 break;
+            }
+            if (hasRoom(caller)) {
+                return caller.waitingParts.first().waitingParts.first().next();
+            }
+            if (blocked == null && nowNanos - caller.startedNanos < STALL_NANOS / 2) {
+                blocked = caller;
             }
         }
         return null;

@@ -21,7 +21,7 @@ final class Share {
             Comparator.<Share>comparingLong(share -> share.position)
                     .thenComparingLong(share -> share.sequence);
 
-    private static final long MAX_LEAD = 2_048 * Work.REQUEST;
+    private static final long MAX_LEAD = 8_192 * Work.REQUEST;
 
     final @Nullable Share parent;
     final Map<Object, Share> parts = new HashMap<>(2);
@@ -82,6 +82,10 @@ final class Share {
 
     @Nullable Ticket next() {
         return continuations.isEmpty() ? arrivals.peek() : continuations.peek();
+    }
+
+    long leadOver(Share other) {
+        return position - other.position;
     }
 
     void addRunning(long weight) {

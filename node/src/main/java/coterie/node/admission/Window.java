@@ -38,6 +38,7 @@ final class Window {
     private final long max;
     private long size;
     private long peakUse;
+    private boolean isBusy;
     private long sharedNanos;
     private long shrunkNanos;
 
@@ -71,8 +72,9 @@ final class Window {
         return min;
     }
 
-    boolean isCongested(long nowNanos) {
-        return nowNanos - shrunkNanos < MEMORY_NANOS;
+    /** Whether an event loop had a queue at the last tick. */
+    boolean isBusy() {
+        return isBusy;
     }
 
     void recordUse(long work) {
@@ -105,6 +107,7 @@ final class Window {
      */
     void adjust(long delayNanos, boolean hasWaiting, long nowNanos) {
         boolean isShared = nowNanos - sharedNanos < MEMORY_NANOS;
+        isBusy = delayNanos > SHARED_DELAY_NANOS / 2;
         long floor = isShared ? Math.min(min, size) : min;
         long roundNanos = nowNanos - roundStartNanos;
         if (delayNanos > (isShared ? SHARED_DELAY_NANOS : UNSHARED_DELAY_NANOS)
@@ -113,7 +116,7 @@ final class Window {
         } else if (!hasWaiting) {
             size = Math.max(floor, size > 4 * peakUse ? size - size / 64 : size);
         } else if (hasRoundEnded || roundNanos > Math.max(SILENT_ROUND_NANOS, 2 * latencyNanos)) {
-            size = Math.min(max, size + (isCongested(nowNanos) ? size / 4 : size));
+            size = Math.min(max, size + (nowNanos - shrunkNanos < MEMORY_NANOS ? size / 4 : size));
             beginRound(nowNanos);
         }
         hasNewLatency = false;
