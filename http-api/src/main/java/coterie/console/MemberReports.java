@@ -3,6 +3,7 @@ package coterie.console;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
@@ -17,6 +18,7 @@ import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -55,11 +57,33 @@ public final class MemberReports {
     private Map<String, BucketProperties> reportedBuckets = Map.of();
     private @Nullable Epoch reportedEpoch;
 
-    /** A kind of report. Its name is part of the protocol between nodes. */
-    public record Topic<T>(String name, Class<T> type, Duration timeout) {
+    /**
+     * A kind of report. Its name is part of the protocol between nodes.
+     *
+     * @param optionalLists the fields that an earlier version omits, which are then read as empty
+     */
+    public record Topic<T>(
+            String name, Class<T> type, Duration timeout, List<String> optionalLists) {
+
+        public Topic(String name, Class<T> type, Duration timeout) {
+            this(name, type, timeout, List.of());
+        }
 
         public Topic(String name, Class<T> type) {
             this(name, type, TIMEOUT);
+        }
+
+        Topic<T> withOptionalList(String field) {
+            return new Topic<>(name, type, timeout, List.of(field));
+        }
+
+        T parse(String text) throws JsonProcessingException {
+            if (optionalLists.isEmpty()) {
+                return JSON.readValue(text, type);
+            }
+            ObjectNode tree = JSON.readValue(text, ObjectNode.class);
+            optionalLists.forEach(tree::withArrayProperty);
+            return JSON.treeToValue(tree, type);
         }
     }
 
@@ -208,9 +232,7 @@ public final class MemberReports {
         try {
             return new MemberResponse<>(
                     report.state(),
-                    report.state() == ReplicaState.OK
-                            ? JSON.readValue(report.text(), topic.type())
-                            : null);
+                    report.state() == ReplicaState.OK ? topic.parse(report.text()) : null);
         } catch (JsonProcessingException _) {
             return new MemberResponse<>(ReplicaState.FAILED, null);
         }

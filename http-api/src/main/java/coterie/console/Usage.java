@@ -13,10 +13,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +26,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param notReporting the members that did not report
  * @param keys the most used keys of the last minute, heaviest first
+ * @param slowed the callers that have been slowed, perhaps long ago; two reports show who is now
  */
 public record Usage(
-        List<Node> nodes, List<String> notReporting, List<Row> rows, List<HotKey> keys) {
+        List<Node> nodes,
+        List<String> notReporting,
+        List<Row> rows,
+        List<HotKey> keys,
+        List<Slowed> slowed) {
     /** Among many keys, fewer samples are a coincidence. */
     private static final int MIN_SAMPLES = 5;
 
@@ -71,6 +78,18 @@ public record Usage(
     /** One node's part of a row. It never decreases while the node and the serial stay the same. */
     public record Count(
             String node, long serial, long requests, long failures, long bytes, long micros) {}
+
+    /**
+     * A caller whose requests for a bucket have waited for their share, or were shed.
+     *
+     * @param bucket null for large batches, locks and the DynamoDB API
+     * @param caller null for other callers unless the caller is an admin
+     * @param waiting the requests that wait now
+     * @param counts the started requests, the shed ones as failures, no bytes, and the total wait.
+     *     Their serials are unrelated to those of the rows
+     */
+    public record Slowed(
+            @Nullable String bucket, @Nullable String caller, int waiting, List<Count> counts) {}
 
     /**
      * The sum of the members' estimates for one key.
@@ -146,7 +165,55 @@ public record Usage(
                                 parts)));
         rows.sort(Comparator.comparingLong(Row::requests).reversed().thenComparing(Row::toString));
         return new Usage(
-                nodes, notReporting, rows, hotKeys(List.copyOf(keys.values()), totalPerSecond));
+                nodes,
+                notReporting,
+                rows,
+                hotKeys(List.copyOf(keys.values()), totalPerSecond),
+                slowed(reports, caller));
+    }
+
+    private static List<Slowed> slowed(
+            SortedMap<String, @Nullable UsageReport> reports, Credential caller) {
+        Map<List<String>, Slowed> byName = new LinkedHashMap<>();
+        reports.forEach((node, report) -> {
+            if (report == null) {
+                return;
+            }
+            for (UsageReport.Slowed part : report.slowed()) {
+                if (mayRead(caller, part.bucket())) {
+                    String name = maySee(caller, part.caller()) ? part.caller() : "";
+                    Count count =
+                            new Count(
+                                    node,
+                                    part.serial(),
+                                    part.started(),
+                                    part.shed(),
+                                    0,
+                                    part.waitedMicros());
+                    byName.merge(
+                            List.of(part.bucket(), name),
+                            new Slowed(
+                                    orNull(part.bucket()),
+                                    orNull(name),
+                                    part.waiting(),
+                                    List.of(count)),
+                            Usage::sum);
+                }
+            }
+        });
+        return List.copyOf(byName.values());
+    }
+
+    private static Slowed sum(Slowed first, Slowed second) {
+        return new Slowed(
+                first.bucket,
+                first.caller,
+                first.waiting + second.waiting,
+                Stream.concat(first.counts.stream(), second.counts.stream()).toList());
+    }
+
+    private static boolean maySee(Credential caller, String name) {
+        return isAdmin(caller) || name.equals(caller.name());
     }
 
     private static boolean isAdmin(Credential caller) {
@@ -163,7 +230,7 @@ public record Usage(
         if (!mayRead(caller, label.bucket())) {
             return null;
         }
-        return (isAdmin(caller) || label.caller().equals(caller.name()))
+        return maySee(caller, label.caller())
                 ? label
                 : new Label(
                         label.space(),

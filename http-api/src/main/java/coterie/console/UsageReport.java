@@ -10,15 +10,22 @@ import java.util.Locale;
  * @param startedMillis when the counting began, which tells one run of the node from the next
  * @param operationsPerSecond the rate of all operations that have a key
  * @param keys the most used keys
+ * @param slowed empty in a report of version 0.10.0
  */
 public record UsageReport(
         long startedMillis,
         long uptimeMillis,
         List<Row> rows,
         double operationsPerSecond,
-        List<SampledKey> keys) {
+        List<SampledKey> keys,
+        List<Slowed> slowed) {
     public static final MemberReports.Topic<UsageReport> TOPIC =
-            new MemberReports.Topic<>("usage", UsageReport.class);
+            new MemberReports.Topic<>("usage", UsageReport.class).withOptionalList("slowed");
+
+    public UsageReport withSlowed(List<Slowed> newSlowed) {
+        return new UsageReport(
+                startedMillis, uptimeMillis, rows, operationsPerSecond, keys, newSlowed);
+    }
 
     /** Keys of different spaces are unrelated, even if their buckets have the same name. */
     public enum Space {
@@ -102,4 +109,21 @@ public record UsageReport(
             return readsPerSecond + writesPerSecond;
         }
     }
+
+    /**
+     * A caller whose requests for a bucket have waited for their share, or were shed.
+     *
+     * @param bucket empty for large batches, locks and the DynamoDB API
+     * @param waiting the requests that wait now
+     * @param serial the counts after it are cumulative while it stays the same
+     * @param waitedMicros the total wait of the started requests
+     */
+    public record Slowed(
+            String caller,
+            String bucket,
+            int waiting,
+            long serial,
+            long started,
+            long waitedMicros,
+            long shed) {}
 }

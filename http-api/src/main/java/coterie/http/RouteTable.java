@@ -399,6 +399,7 @@ final class RouteTable {
                         dependencies.gate(),
                         meter,
                         usage,
+                        admission,
                         repair)
                 .registerWith(members);
         ReportRoutes reports =

@@ -2,7 +2,7 @@
 /** @import {LoadCounters, Load, ClusterUsage, View} from "./types.js" */
 import { fetchJson } from "./api.js";
 import { card, h, latestOnlyLoader, note, show, svg, table } from "./dom.js";
-import { bucketsCard, callersCard, hotKeysCard, repeatsAReport } from "./usage.js";
+import { bucketsCard, callersCard, hotKeysCard, repeatsAReport, slowedCard } from "./usage.js";
 import { memberColour, formatDuration, memberLabel, formatNumber, compareNames } from "./words.js";
 
 const HISTORY_MILLIS = 300_000;
@@ -153,7 +153,13 @@ export function loadView() {
         () => fetchJson("v1/cluster/usage"),
         (/** @type {ClusterUsage} */ usage) => {
           if (repeatsAReport(earlierUsage, usage)) return;
-          show(usagePanel, bucketsCard(earlierUsage, usage), callersCard(earlierUsage, usage), hotKeysCard(usage));
+          show(
+            usagePanel,
+            slowedCard(earlierUsage, usage),
+            bucketsCard(earlierUsage, usage),
+            callersCard(earlierUsage, usage),
+            hotKeysCard(usage),
+          );
           earlierUsage = usage;
         },
       );

@@ -49,8 +49,9 @@
  *   n: number, lowered: boolean, counts: UsageCount[]}} UsageRow
  * @typedef {{space: string, bucket: ?string, key: string, readsPerSecond: number, writesPerSecond: number,
  *   sharePercent: number, meanBytes: number, siblings: number, replicas: string[]}} HotKey
+ * @typedef {{bucket: ?string, caller: ?string, waiting: number, counts: UsageCount[]}} SlowedCaller
  * @typedef {{nodes: {id: string, startedMillis: number, uptimeMillis: number}[], notReporting: string[],
- *   rows: UsageRow[], keys: HotKey[]}} ClusterUsage
+ *   rows: UsageRow[], keys: HotKey[], slowed?: SlowedCaller[]}} ClusterUsage
  * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
  *   recommended?: ?Setting, cheapest: ?Setting, warning: ?string, command: ?string, comparison: ?Comparison,
  *   notice: ?string}} Advice

@@ -27,9 +27,10 @@ const totalOf = (row) => row.counts.reduce((sum, count) => sum + count.requests,
 /**
  * Returns a row's increase in one second. A node counts only if the same run of it has sent both reports.
  * @param {?ClusterUsage} earlier @param {ClusterUsage} current
- * @returns {(row: UsageRow, metric: Exclude<keyof UsageCount, "node" | "serial">) => number}
+ * @param {{counts: UsageCount[]}[]} earlierRows
+ * @returns {(row: {counts: UsageCount[]}, metric: Exclude<keyof UsageCount, "node" | "serial">) => number}
  */
-function ratesBetween(earlier, current) {
+function ratesBetween(earlier, current, earlierRows = earlier?.rows ?? []) {
   const secondsByNode = new Map(
     current.nodes.map((now) => {
       const then = earlier?.nodes.find((node) => node.id === now.id && node.startedMillis === now.startedMillis);
@@ -37,7 +38,7 @@ function ratesBetween(earlier, current) {
     }),
   );
   const idOf = (/** @type {UsageCount} */ count) => `${count.node} ${count.serial}`;
-  const before = new Map(earlier?.rows.flatMap((row) => row.counts).map((count) => [idOf(count), count]));
+  const before = new Map(earlierRows.flatMap((row) => row.counts).map((count) => [idOf(count), count]));
   return (row, metric) =>
     row.counts.reduce((sum, count) => {
       const seconds = secondsByNode.get(count.node) ?? 0;
@@ -111,6 +112,43 @@ export function callersCard(earlier, usage) {
       note("Other: rejected with 429 before the bucket was known, or rarely used."),
     rows.length < usage.rows.length && note(`${usage.rows.length - rows.length} quieter rows are not shown.`),
     usage.notReporting.length > 0 && note(`Not reporting: ${usage.notReporting.toSorted(compareNames).join(", ")}.`),
+  );
+}
+
+/** Absent while nobody is being slowed. @param {?ClusterUsage} earlier @param {ClusterUsage} usage */
+export function slowedCard(earlier, usage) {
+  const rate = ratesBetween(earlier, usage, earlier?.slowed ?? []);
+  const rows = (usage.slowed ?? [])
+    .map((row) => {
+      const started = rate(row, "requests");
+      return {
+        ...row,
+        started,
+        millis: started && rate(row, "micros") / started / 1000,
+        rejected: rate(row, "failures"),
+      };
+    })
+    .filter(({ rejected, waiting, millis }) => rejected > 0 || waiting > 0 || millis > 0)
+    .sort(
+      (first, second) =>
+        second.rejected - first.rejected || second.waiting - first.waiting || second.millis - first.millis,
+    );
+  const cells = rows
+    .slice(0, MAX_ROWS)
+    .map(({ caller, bucket, waiting, started, millis, rejected }) => [
+      name(caller ?? "(others)"),
+      name(bucket ?? "–"),
+      formatNumber(waiting),
+      started > 0 ? formatNumber(millis) : "–",
+      earlier ? formatNumber(rejected) : "–",
+    ]);
+  return (
+    rows.length > 0 &&
+    card(
+      "Slowed callers",
+      table("Slowed callers", ["Caller", "Bucket", "Waiting", "Mean wait (ms)", "Rejected/s"], cells),
+      rows.length > MAX_ROWS && note(`And ${rows.length - MAX_ROWS} more.`),
+    )
   );
 }
 

@@ -18,6 +18,7 @@ import coterie.node.testkit.ScriptedCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -39,7 +40,7 @@ class UsageTest {
             String role, List<UsageReport.Row> rows, List<SampledKey> keys) {
         return Usage.of(
                 METADATA,
-                new TreeMap<>(Map.of("n1", new UsageReport(1, 1, rows, 10, keys))),
+                new TreeMap<>(Map.of("n1", new UsageReport(1, 1, rows, 10, keys, List.of()))),
                 new Credential("shop", "", List.of(Grant.parse(role))));
     }
 
@@ -110,5 +111,47 @@ class UsageTest {
         assertThat(asSeenByShop("admin", List.of(row), List.of()).rows())
                 .map(Usage.Row::lowered)
                 .containsExactly(isLowered);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "admin, carts/shop/2 carts/ops/4 carts/10.0.0.7/8 payroll/ops/16 null/shop/32",
+        "write, carts/shop/2 carts/null/12 payroll/null/16",
+        "read:carts, carts/shop/2 carts/null/12"
+    })
+    void slowedCallersAreSummedOverTheMembersAndHiddenLikeRows(String role, String visible) {
+        UsageReport report =
+                new UsageReport(
+                        1,
+                        1,
+                        List.of(),
+                        0,
+                        List.of(),
+                        List.of(
+                                new UsageReport.Slowed("shop", "carts", 1, 0, 0, 0, 0),
+                                new UsageReport.Slowed("ops", "carts", 2, 1, 0, 0, 0),
+                                new UsageReport.Slowed("10.0.0.7", "carts", 4, 2, 0, 0, 0),
+                                new UsageReport.Slowed("ops", "payroll", 8, 3, 0, 0, 0),
+                                new UsageReport.Slowed("shop", "", 16, 4, 0, 0, 0)));
+
+        Usage usage =
+                Usage.of(
+                        METADATA,
+                        new TreeMap<>(Map.of("n1", report, "n2", report)),
+                        new Credential("shop", "", List.of(Grant.parse(role))));
+
+        assertThat(usage.slowed())
+                .map(row -> row.bucket() + "/" + row.caller() + "/" + row.waiting())
+                .containsExactlyInAnyOrder(visible.split(" ", -1));
+    }
+
+    @Test
+    void reportOfAnEarlierOrALaterVersionIsRead() throws Exception {
+        String fields =
+                "\"startedMillis\":1,\"uptimeMillis\":2,\"rows\":[],\"operationsPerSecond\":0,\"keys\":[]";
+        UsageReport expected = new UsageReport(1, 2, List.of(), 0, List.of(), List.of());
+
+        assertThat(UsageReport.TOPIC.parse("{" + fields + "}")).isEqualTo(expected);
+        assertThat(UsageReport.TOPIC.parse("{" + fields + ",\"later\":[{}]}")).isEqualTo(expected);
     }
 }

@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
         name = "top",
         description = {
             "Shows the load of each member continuously.",
+            "Callers that are being slowed are listed below the members.",
             "Latencies are the upper bounds of histogram buckets.",
             "--buckets and --keys show who causes the load instead."
         },
@@ -42,6 +43,10 @@ public final class TopCommand implements Subcommand {
     static final int MAX_ATTEMPTS = 40;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /** A node waits for a silent member's report as long as {@link #TIMEOUT}. */
+    private static final Duration USAGE_TIMEOUT = TIMEOUT.plusSeconds(1);
+
     private static final Duration REFETCH_INTERVAL = Duration.ofMillis(250);
     private static final String OPERATIONS = "coterie_operation_duration_seconds_count";
     private static final String REJECTIONS = "coterie_(http_overloaded|dynamodb_throttled)_total";
@@ -75,7 +80,7 @@ public final class TopCommand implements Subcommand {
     @Option(
             names = "--rows",
             paramLabel = "N",
-            description = "the most rows of --buckets and --keys (default: 20)")
+            description = "the most buckets, keys or callers (default: 20)")
     private int maxRows = 20;
 
     private final Map<String, ApiClient> nodes = new ConcurrentHashMap<>();
@@ -111,6 +116,7 @@ public final class TopCommand implements Subcommand {
             List<String> lines = new ArrayList<>();
             if (showsBuckets) {
                 lines.addAll(UsageText.buckets(previous, current, maxRows, width));
+                lines.addAll(UsageText.slowed(previous, current, maxRows, width));
             }
             if (showsBuckets && showsKeys) {
                 lines.add("");
@@ -148,6 +154,10 @@ public final class TopCommand implements Subcommand {
         ApiClient api = new ApiClient(client.builder().timeout(TIMEOUT).build());
         SortedMap<String, String> members = api.memberAddresses();
         MemberClients clients = client.memberClients(api);
+        SlowedCallers slowed =
+                new SlowedCallers(
+                        api.withTimeout(USAGE_TIMEOUT), maxRows, StandardOutput.terminalWidth());
+        var _ = slowed.poll(REFETCH_INTERVAL);
         Map<String, MetricsScrape> previous = scrape(clients, members);
         for (long update = 0; update < count; update++) {
             Thread.sleep(interval);
@@ -156,7 +166,9 @@ public final class TopCommand implements Subcommand {
             for (String id : members.keySet()) {
                 rows.add(Row.of(id, previous.get(id), current.get(id)));
             }
-            show(update, lines(rows), connectionErrors.values());
+            List<String> lines = new ArrayList<>(lines(rows));
+            lines.addAll(slowed.poll(REFETCH_INTERVAL));
+            show(update, lines, connectionErrors.values());
             previous = current;
         }
     }

@@ -14,18 +14,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The tables of {@code top --buckets} and {@code top --keys}. */
+/** The tables of {@code top} that show buckets, keys and slowed callers. */
 final class UsageText {
     private static final double KIB = 1024;
 
     private record CountId(String node, long serial) {}
 
     /** A row, and its increase in one second. */
-    private record Rates(
-            Usage.Row row, double requests, double failures, double bytes, double micros) {}
+    private record Rates<T>(T row, double requests, double failures, double bytes, double micros) {
+        double meanMillis() {
+            return requests == 0 ? 0 : micros / requests / 1e3;
+        }
+    }
 
     private UsageText() {}
 
@@ -47,13 +52,18 @@ final class UsageText {
         if (current.rows().isEmpty()) {
             return List.of("no request has been counted");
         }
-        List<Rates> all = rates(earlier, current);
-        List<Rates> shown =
+        List<Rates<Usage.Row>> all =
+                rates(earlier, current, Usage::rows, Usage.Row::counts)
+                        .sorted(
+                                Comparator.<Rates<Usage.Row>>comparingDouble(Rates::requests)
+                                        .reversed())
+                        .toList();
+        List<Rates<Usage.Row>> shown =
                 IntStream.range(0, all.size())
                         .filter(i -> i < maxRows || all.get(i).row.lowered())
                         .mapToObj(all::get)
                         .toList();
-        TextTable<Rates> table =
+        TextTable<Rates<Usage.Row>> table =
                 new TextTable<>(shown)
                         .nameColumn(
                                 "BUCKET", rates -> bucket(rates.row.space(), rates.row.bucket()))
@@ -83,8 +93,44 @@ final class UsageText {
         return List.copyOf(lines);
     }
 
+    /** Who is being slowed, worst first, after an empty line. Returns no lines if nobody is. */
+    static List<String> slowed(Usage earlier, Usage current, int maxRows, OptionalInt width) {
+        List<Rates<Usage.Slowed>> all =
+                rates(earlier, current, Usage::slowed, Usage.Slowed::counts)
+                        .filter(rates ->
+                                rates.failures > 0 || rates.row.waiting() > 0 || rates.micros > 0)
+                        .sorted(
+                                Comparator.<Rates<Usage.Slowed>>comparingDouble(Rates::failures)
+                                        .thenComparingInt(rates -> rates.row.waiting())
+                                        .thenComparingDouble(Rates::meanMillis)
+                                        .reversed())
+                        .toList();
+        if (all.isEmpty()) {
+            return List.of();
+        }
+        TextTable<Rates<Usage.Slowed>> table =
+                new TextTable<>(all.stream().limit(maxRows).toList())
+                        .nameColumn(
+                                "SLOWED CALLER",
+                                rates -> Objects.requireNonNullElse(rates.row.caller(), "(others)"))
+                        .nameColumn("BUCKET", rates -> rates.row.bucket())
+                        .numberColumn("WAITING", rates -> rates.row.waiting())
+                        .numberColumn(
+                                "MEAN WAIT MS",
+                                rates -> rates.requests == 0 ? null : format(rates.meanMillis()))
+                        .numberColumn("REJECTED/S", rates -> format(rates.failures));
+        List<String> lines = new ArrayList<>(List.of(""));
+        lines.addAll(fit(table, width));
+        addOmitted(lines, all.size() - maxRows);
+        return List.copyOf(lines);
+    }
+
     /** A node counts only if the same run of it has sent both reports. */
-    private static List<Rates> rates(Usage earlier, Usage current) {
+    private static <T> Stream<Rates<T>> rates(
+            Usage earlier,
+            Usage current,
+            Function<Usage, List<T>> rows,
+            Function<T, List<Usage.Count>> counts) {
         Map<String, Double> seconds = new HashMap<>();
         for (Usage.Node now : current.nodes()) {
             for (Usage.Node then : earlier.nodes()) {
@@ -96,20 +142,21 @@ final class UsageText {
             }
         }
         Map<CountId, Usage.Count> before = new HashMap<>();
-        for (Usage.Row row : earlier.rows()) {
-            row.counts()
+        for (T row : rows.apply(earlier)) {
+            counts.apply(row)
                     .forEach(count -> before.put(new CountId(count.node(), count.serial()), count));
         }
-        return current.rows().stream()
-                .map(row -> rates(row, before, seconds))
-                .sorted(Comparator.comparingDouble(Rates::requests).reversed())
-                .toList();
+        return rows.apply(current).stream()
+                .map(row -> rates(row, counts.apply(row), before, seconds));
     }
 
-    private static Rates rates(
-            Usage.Row row, Map<CountId, Usage.Count> before, Map<String, Double> seconds) {
-        Rates sum = new Rates(row, 0, 0, 0, 0);
-        for (Usage.Count now : row.counts()) {
+    private static <T> Rates<T> rates(
+            T row,
+            List<Usage.Count> counts,
+            Map<CountId, Usage.Count> before,
+            Map<String, Double> seconds) {
+        Rates<T> sum = new Rates<>(row, 0, 0, 0, 0);
+        for (Usage.Count now : counts) {
             Double interval = seconds.get(now.node());
             if (interval != null) {
                 Usage.Count then =
@@ -117,7 +164,7 @@ final class UsageText {
                                 new CountId(now.node(), now.serial()),
                                 new Usage.Count("", 0, 0, 0, 0, 0));
                 sum =
-                        new Rates(
+                        new Rates<>(
                                 row,
                                 sum.requests + (now.requests() - then.requests()) / interval,
                                 sum.failures + (now.failures() - then.failures()) / interval,
@@ -128,10 +175,10 @@ final class UsageText {
         return sum;
     }
 
-    private static @Nullable String meanMillis(Rates rates) {
+    private static @Nullable String meanMillis(Rates<Usage.Row> rates) {
         return (rates.requests == 0 || rates.row.kind() == Kind.WAIT)
                 ? null
-                : format(rates.micros / rates.requests / 1e3);
+                : format(rates.meanMillis());
     }
 
     static List<String> keys(Usage usage, int maxRows, OptionalInt width) {

@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -20,6 +22,7 @@ class OverloadedNodeTest {
             "{\"nodes\":[],\"notReporting\":[\"n3\"],\"rows\":[],\"keys\":[]}";
 
     private final AtomicInteger requests = new AtomicInteger();
+    private IntFunction<String> usageByRequest = _ -> USAGE;
     private HttpServer node;
 
     private ApiClient nodeThatRejects(int count, int status) throws IOException {
@@ -28,7 +31,7 @@ class OverloadedNodeTest {
                 "/v1/cluster/usage",
                 exchange -> {
                     boolean rejects = requests.incrementAndGet() <= count;
-                    String body = rejects ? "{}" : USAGE;
+                    String body = rejects ? "{}" : usageByRequest.apply(requests.get());
                     try (exchange) {
                         exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                         exchange.sendResponseHeaders(rejects ? status : 200, body.length());
@@ -66,5 +69,30 @@ class OverloadedNodeTest {
 
         assertThatThrownBy(() -> TopCommand.fetchUsage(api, Duration.ZERO))
                 .hasMessageContaining("403");
+    }
+
+    @Test
+    void plainTopOutlastsARejectionAndANodeThatReportsNoSlowedCallers() throws Exception {
+        SlowedCallers slowed = new SlowedCallers(nodeThatRejects(1, 429), 20, OptionalInt.empty());
+
+        assertThat(slowed.poll(Duration.ZERO)).last().asString().contains("unknown", "429");
+        assertThat(slowed.poll(Duration.ZERO)).isEmpty();
+        assertThat(slowed.poll(Duration.ZERO)).isEmpty();
+    }
+
+    @Test
+    void plainTopWaitsForANewReportOfSlowedCallers() throws Exception {
+        usageByRequest =
+                request ->
+                        """
+                        {"nodes": [{"id": "n1", "startedMillis": 1, "uptimeMillis": %s}],
+                         "slowed": [{"bucket": "carts", "caller": "shop", "waiting": 0,
+                                     "counts": [{"node": "n1", "serial": 1, "failures": %s}]}]}
+                        """
+                                .formatted(request / 3 * 1_000, request / 3 * 40);
+        SlowedCallers slowed = new SlowedCallers(nodeThatRejects(0, 429), 20, OptionalInt.empty());
+
+        assertThat(slowed.poll(Duration.ZERO)).isEmpty();
+        assertThat(slowed.poll(Duration.ZERO)).last().asString().matches("shop +carts +0 +- +40");
     }
 }

@@ -30,7 +30,7 @@ class UsageTextTest {
     }
 
     private static Usage usage(List<Usage.Node> nodes, Usage.Row... rows) {
-        return new Usage(nodes, List.of(), List.of(rows), List.of());
+        return new Usage(nodes, List.of(), List.of(rows), List.of(), List.of());
     }
 
     @Test
@@ -107,7 +107,8 @@ class UsageTextTest {
                                         1,
                                         List.of("n1")))
                         .toList();
-        return UsageText.keys(new Usage(List.of(), List.of(), List.of(), hot), 20, width);
+        return UsageText.keys(
+                new Usage(List.of(), List.of(), List.of(), hot, List.of()), 20, width);
     }
 
     @Test
@@ -173,5 +174,44 @@ class UsageTextTest {
                 .endsWith(
                         "(other)  shop    write  -           0         0      0        -      9",
                         "(other): rejected with 429 before the bucket was known, or rarely used");
+    }
+
+    private static Usage slowedAt(long uptimeMillis, Usage.Slowed... slowed) {
+        List<Usage.Node> nodes =
+                List.of(
+                        new Usage.Node("n1", 1, uptimeMillis),
+                        new Usage.Node("n2", 1, uptimeMillis));
+        return new Usage(nodes, List.of(), List.of(), List.of(), List.of(slowed));
+    }
+
+    @Test
+    void onlyCallersThatAreSlowedNowAreShownWorstFirst() {
+        Usage.Slowed past = new Usage.Slowed("carts", "past", 0, List.of(count("n1", 1, 9_000)));
+        Usage earlier =
+                slowedAt(
+                        1_000,
+                        past,
+                        new Usage.Slowed("carts", "shop", 0, List.of(count("n1", 2, 100))));
+        Usage current =
+                slowedAt(
+                        3_000,
+                        past,
+                        new Usage.Slowed("carts", "brief", 0, List.of(count("n1", 3, 1))),
+                        new Usage.Slowed(null, null, 70, List.of(count("n1", 4, 0))),
+                        new Usage.Slowed(
+                                "carts",
+                                "shop",
+                                5,
+                                List.of(count("n1", 2, 300), count("n2", 2, 40))));
+
+        assertThat(UsageText.slowed(earlier, current, 2, OptionalInt.empty()))
+                .containsExactly(
+                        "",
+                        "SLOWED CALLER  BUCKET  WAITING  MEAN WAIT MS  REJECTED/S",
+                        "shop           carts         5           0.5          12",
+                        "(others)       -            70             -           0",
+                        "and 1 more; --rows shows them");
+        assertThat(UsageText.slowed(earlier, slowedAt(3_000, past), 2, OptionalInt.empty()))
+                .isEmpty();
     }
 }

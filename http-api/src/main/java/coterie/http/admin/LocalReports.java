@@ -14,9 +14,11 @@ import coterie.console.TrafficReport;
 import coterie.console.UsageReport;
 import coterie.document.ClusterDocument;
 import coterie.document.NodeDocument;
+import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.protocol.Json;
 import coterie.http.usage.RequestMeter;
+import coterie.http.usage.SlowedMeter;
 import coterie.http.usage.UsageMeter;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.Key;
@@ -49,6 +51,7 @@ public record LocalReports(
         ReadinessGate gate,
         RequestMeter meter,
         UsageMeter usage,
+        AdmissionControl admission,
         RepairRoutes repairRoutes) {
 
     static final MemberReports.Topic<BucketNames> BUCKETS =
@@ -72,7 +75,10 @@ public record LocalReports(
         reports.register(
                 TrafficReport.TOPIC,
                 () -> CompletableFuture.completedFuture(meter.trafficReport(status.uptime())));
-        reports.register(UsageReport.TOPIC, () -> onWorker(usage::report));
+        SlowedMeter slowed = new SlowedMeter();
+        reports.register(
+                UsageReport.TOPIC,
+                () -> onWorker(() -> usage.report().withSlowed(slowed.report(admission::slowed))));
         reports.register(SafetyReport.TOPIC, this::safety);
         reports.register(StorageReport.TOPIC, this::storage);
         reports.register(SAMPLES, () -> onWorker(() -> samples.get().toArray(WriteSample[]::new)));

@@ -238,6 +238,7 @@ public final class UsageMeter {
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos),
                 all,
                 estimate.operationsPerSecond(),
-                estimate.heaviest());
+                estimate.heaviest(),
+                List.of());
     }
 }

@@ -3,6 +3,7 @@ package coterie.http.edge;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import coterie.console.UsageReport;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
@@ -173,5 +174,20 @@ class BurstTest {
             shedSoFar += shed.size();
             assertThat(metrics()).contains("coterie_http_shed_total " + shedSoFar + ".0");
         }
+    }
+
+    @Test
+    void usageNamesTheCallerWhoseRequestsWereShed() {
+        api.edge().admission().setClock(() -> nanos.addAndGet(1_000_000));
+        long shed =
+                burst("PUT", "Coterie-Timeout-Ms: 1\r\n", BODY).stream()
+                        .filter(response -> response.status() == 429)
+                        .count();
+
+        JsonNode slowed = api.request("GET", "/v1/cluster/usage").json().at("/slowed/0");
+
+        assertThat(slowed.path("caller").asText()).isEqualTo("127.0.0.1");
+        assertThat(slowed.path("bucket").asText()).isEqualTo("b");
+        assertThat(slowed.at("/counts/0/failures").asLong()).isPositive().isEqualTo(shed);
     }
 }

@@ -69,6 +69,27 @@ class ConsoleTest extends ConsoleFixture {
             }
             """;
 
+    /** Each report is a second later. The caller "past" is no longer slowed, and 22 others are. */
+    private static final String SLOWED_FETCH =
+            """
+            async (url, options) => {
+              if (!/usage$/.test(url)) return realFetch(url, options);
+              const second = ++window.seconds;
+              const row = (caller, bucket, waiting, serial, requests, failures) => {
+                const count = { node: "n1", serial, requests, failures, micros: 7000 * requests };
+                return { caller, bucket, waiting, counts: [count] };
+              };
+              const slowed = [
+                row("past", "carts", 0, 1, 900, 900),
+                ...Array.from({ length: 20 }, (_, i) => row(`app${i}`, "carts", 0, 4 + i, second, 0)),
+                row(null, null, 70, 2, 0, 0),
+                row("<img src=x>", "carts", 5, 3, 10 * second, 900 + 40 * second),
+              ];
+              const nodes = [{ id: "n1", startedMillis: 1, uptimeMillis: 1000 * second }];
+              return Response.json({ nodes, notReporting: [], rows: [], keys: [], slowed });
+            }
+            """;
+
     @ParameterizedTest
     @CsvSource({"ring, ada", "safety, Start anti-entropy repair on this node", "change, Leave n4"})
     void updatesMoveNoControl(String view, String lastControl) {
@@ -97,6 +118,20 @@ class ConsoleTest extends ConsoleFixture {
         browser.awaitText("n2 4 members 8 40 B 9 s n10 4 members 8 40 B 9 s");
         browser.press("Overview");
         browser.awaitText("The zone b is down.* n2 b .* n4 a .* n10 b ");
+    }
+
+    @Test
+    void loadViewShowsWhoIsSlowedNowWorstFirst() {
+        open("load");
+        browser.awaitText("Buckets and callers");
+        browser.runScript("window.realFetch = fetch; window.seconds = 0");
+
+        poll(SLOWED_FETCH, "Slowed callers");
+        poll(
+                SLOWED_FETCH,
+                "Caller Bucket Waiting Mean wait .ms. Rejected/s <img src=x> carts 5 7 40 "
+                        + ".others. – 70 – 0 app0 carts 0 7 0 .* app17 carts 0 7 0 And 2 more");
+        assertNoTableScrollsSideways();
     }
 
     @Test
