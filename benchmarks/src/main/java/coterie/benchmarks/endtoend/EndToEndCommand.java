@@ -25,7 +25,8 @@ import picocli.CommandLine.Option;
             "'memory' saturates three nodes. 'keys' gives one node more data than page cache, and"
                     + " does the same for Cassandra if it is installed. 'sick' counts failed and"
                     + " slow requests while one node of four is sick, and needs Linux 5.19"
-                    + " and gcc. 'clients' measures the CPU time of the three client libraries.",
+                    + " and gcc. 'clients' measures the CPU time of the three client libraries."
+                    + " 'floods' times a quiet caller beside a busy one, also on etcd if it is installed, and needs Linux.",
             "Percentiles are those of successful requests, and count from when a request was due."
                     + " 'server µs' is the CPU time of all nodes per request, and 'client µs' that of"
                     + " the load generator, which shares the machine."
@@ -36,6 +37,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
     /** The experiments that can be selected. */
     enum Experiment {
         clients,
+        floods,
         keys,
         memory,
         sick
@@ -99,6 +101,9 @@ public final class EndToEndCommand extends BenchmarkCommand {
         }
         if (only.contains(Experiment.clients)) {
             sections.add(new ClientsExperiment(testbed).measure());
+        }
+        if (only.contains(Experiment.floods)) {
+            sections.add(new FloodExperiment(testbed).measure());
         }
         if (!baseline.isEmpty()) {
             sections.add(new BaselineExperiment(testbed, baseline, loads).measure());

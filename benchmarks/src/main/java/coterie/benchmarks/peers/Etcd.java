@@ -3,6 +3,7 @@ package coterie.benchmarks.peers;
 import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.ProcessCluster;
+import coterie.benchmarks.load.StoreDriver;
 import coterie.benchmarks.load.SystemUnderTest;
 import java.io.IOException;
 import java.util.List;
@@ -58,6 +59,11 @@ public final class Etcd extends ExternalStore {
             awaitLogMessage(cluster, node, "ready to serve client requests");
         }
         List<Endpoint> nodes = endpoints.subList(0, NODES);
-        return cluster.through(new EtcdDriver(nodes), nodes);
+        return cluster.through(connect(nodes), nodes);
+    }
+
+    /** Creates a client with connections of its own. */
+    public StoreDriver connect(List<Endpoint> members) {
+        return new EtcdDriver(members);
     }
 }

@@ -32,6 +32,20 @@ class EndToEndCommandTest {
 
     @Test
     @Tag("long")
+    @Tag("load")
+    void aQuietCallerIsTimedBesideEachFlood() {
+        String launcher = String.join(",", ClassPathLauncher.command());
+
+        int status = command.run("--launcher=" + launcher, "--tiny", "--only=floods");
+
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .contains("| Coterie, beside listings | ", "| Coterie, idle | ")
+                .contains("- Coterie, large siblings alone: ");
+    }
+
+    @Test
+    @Tag("long")
     @Tag("tools")
     void aClientIsComparedWithBareRequests() {
         String launcher = String.join(",", ClassPathLauncher.command());
