@@ -1,5 +1,6 @@
 package coterie.ring;
 
+import coterie.ring.PendingRingChange.PostponedChange;
 import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChangeResult.Accepted;
 import coterie.ring.RingChangeResult.Reason;

@@ -1,5 +1,6 @@
 package coterie.ring;
 
+import coterie.ring.PendingRingChange.PostponedChange;
 import coterie.ring.RingChangeResult.Reason;
 import coterie.ring.RingChangeResult.Rejected;
 import java.util.ArrayList;

@@ -106,6 +106,9 @@ public final class RingController {
         this.leaderSearchNanos = nowNanos;
         ClusterMetadata metadata = metadataLog.state();
         leaseTerm.adopt(metadata);
+        if (metadata != null) {
+            guard.onMetadataChanged(metadata.membership(), nowNanos);
+        }
         this.epoch = metadata == null ? null : metadata.membership().epoch();
         this.isBootstrapping =
                 metadata != null

@@ -7,7 +7,7 @@ import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.PendingRingChange;
-import coterie.ring.PostponedChange;
+import coterie.ring.PendingRingChange.PostponedChange;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.storage.binary.Input;

@@ -2,9 +2,10 @@ package coterie.cluster.metadata;
 
 import coterie.cluster.bucket.BucketProperties;
 import coterie.ring.ClusterId;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.ring.PostponedChange;
+import coterie.ring.PendingRingChange.PostponedChange;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -179,18 +180,9 @@ public final class MetadataCodec {
         Output out = new Output();
         out.u8(COMMAND_FORMAT);
         switch (command) {
-            case Command.Begin begin -> {
-                out.u8(BEGIN);
-                put(out, begin);
-            }
-            case Command.Enlist enlist -> {
-                out.u8(ENLIST);
-                put(out, enlist.begin());
-            }
-            case Command.StepBack stepBack -> {
-                out.u8(STEP_BACK);
-                MembershipCodec.put(out, stepBack.from());
-            }
+            case Command.Begin begin -> put(out, BEGIN, begin);
+            case Command.Enlist enlist -> put(out, ENLIST, enlist.begin());
+            case Command.StepBack stepBack -> put(out, STEP_BACK, stepBack.from());
             case Command.SetMember set -> {
                 out.u8(SET_MEMBER);
                 put(out, set);
@@ -198,11 +190,8 @@ public final class MetadataCodec {
             case Command.SetMembers set -> put(out, set);
             case Command.SetLease set -> put(out, set);
             case Command.Upgrade upgrade -> put(out, upgrade);
-            case Command.HintsDrained drained -> put(out, drained);
-            case Command.Advance advance -> {
-                out.u8(ADVANCE);
-                MembershipCodec.put(out, advance.from());
-            }
+            case Command.HintsDrained drained -> put(out, HINTS_DRAINED, drained.at());
+            case Command.Advance advance -> put(out, ADVANCE, advance.from());
             case Command.Cancel _ -> out.u8(CANCEL);
             case Command.OnBucket onBucket -> putBucketCommand(out, onBucket);
             case Command.Dropped dropped -> put(out, dropped);
@@ -211,10 +200,7 @@ public final class MetadataCodec {
                 out.text(relocate.member().value());
                 put(out, relocate.address());
             }
-            case Command.NewGeneration generation -> {
-                out.u8(NEW_GENERATION);
-                MembershipCodec.put(out, generation.epoch());
-            }
+            case Command.NewGeneration generation -> put(out, NEW_GENERATION, generation.epoch());
             case Command.Identify identify -> {
                 out.u8(IDENTIFY);
                 out.text(identify.id().value());
@@ -232,10 +218,7 @@ public final class MetadataCodec {
             case Command.OnRanges onRanges -> RangeLossesCodec.put(out, onRanges);
             case Command.OnMissedChanges missed -> MissedChangesCodec.put(out, missed);
             case Command.BeginEpoch _ -> out.u8(BEGIN_EPOCH);
-            case Command.AcceptLoss accept -> {
-                out.u8(ACCEPT_LOSS);
-                MembershipCodec.put(out, accept.at());
-            }
+            case Command.AcceptLoss accept -> put(out, ACCEPT_LOSS, accept.at());
             case Command.RaiseFencingFloor raise -> {
                 out.u8(RAISE_FENCING_FLOOR);
                 out.varint(raise.floor());
@@ -333,7 +316,8 @@ public final class MetadataCodec {
                 MembershipCodec.readChange(in), in.u8() == 0 ? null : readAddress(in));
     }
 
-    private static void put(Output out, Command.Begin begin) {
+    private static void put(Output out, int kind, Command.Begin begin) {
+        out.u8(kind);
         MembershipCodec.put(out, begin.change());
         MemberAddress address = begin.address();
         out.u8(address == null ? 0 : 1);
@@ -450,9 +434,9 @@ public final class MetadataCodec {
         MembershipCodec.put(out, set.at());
     }
 
-    private static void put(Output out, Command.HintsDrained drained) {
-        out.u8(HINTS_DRAINED);
-        MembershipCodec.put(out, drained.at());
+    private static void put(Output out, int kind, Epoch epoch) {
+        out.u8(kind);
+        MembershipCodec.put(out, epoch);
     }
 
     private static void put(Output out, Command.Upgrade upgrade) {

@@ -10,7 +10,7 @@ import coterie.http.protocol.Json;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
 import coterie.ring.PendingRingChange;
-import coterie.ring.PostponedChange;
+import coterie.ring.PendingRingChange.PostponedChange;
 import coterie.telemetry.Meters;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -52,7 +52,10 @@ public final class ChangeProgress {
                 isWaiting ? ChangeDocument.WAITING : RingPlan.step(active.membership()),
                 isCancelled,
                 isCancelled || isWaiting ? null : active.step().document(nanoClock.getAsLong()),
-                blockers(active.step()));
+                // A postponed change begins without the optional members.
+                blockers(active.step()).stream()
+                        .filter(blocker -> !isWaiting || !blocker.optional())
+                        .toList());
     }
 
     private static boolean isWaiting(Membership membership) {

@@ -277,7 +277,8 @@ public final class MemberRoutes {
                         throw RequestRejectedException.conflict(
                                 before.membership().postponedChange() == null
                                         ? "no ring change is in progress"
-                                        : "the ring change has not begun, and waits only for members that it cannot do without");
+                                        : "the ring change has not begun, and waits only for"
+                                                + " members that it cannot do without");
                     }
                     proposeOrDryRun(
                             exchange,

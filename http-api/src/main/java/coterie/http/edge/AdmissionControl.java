@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,10 @@ public final class AdmissionControl {
 
     private final RequestMeter meter;
     private final ClusterView cluster;
+
+    /** Also its own lock. */
     private final FairShares shares;
+
     private final LoopDelay delay;
     private volatile LongSupplier nanoClock = System::nanoTime;
 
@@ -58,11 +62,11 @@ public final class AdmissionControl {
 
         /** See {@link FairShares#end}. */
         void end(long work) {
-            post(shares.end(this, work, nanoClock.getAsLong()));
+            decide(nowNanos -> shares.end(this, work, nowNanos));
         }
 
         private void release() {
-            post(shares.release(this, nanoClock.getAsLong()));
+            decide(nowNanos -> shares.release(this, nowNanos));
         }
 
         private void proceed() {
@@ -82,8 +86,8 @@ public final class AdmissionControl {
         this.delay =
                 new LoopDelay(
                         loops,
-                        shares::needsTicks,
-                        delayNanos -> post(shares.tick(delayNanos, nanoClock.getAsLong())));
+                        this::needsTicks,
+                        delayNanos -> decide(nowNanos -> shares.tick(delayNanos, nowNanos)));
     }
 
     /** Replaces the clock that measures waits. For tests. */
@@ -92,7 +96,15 @@ public final class AdmissionControl {
     }
 
     public List<FairShares.Slowed> slowed() {
-        return shares.slowed();
+        synchronized (shares) {
+            return shares.slowed();
+        }
+    }
+
+    private boolean needsTicks() {
+        synchronized (shares) {
+            return shares.needsTicks();
+        }
     }
 
     /**
@@ -166,16 +178,24 @@ public final class AdmissionControl {
     private void admit(Turn turn, String bucket, Lane lane, long maxWaiting) {
         String caller = turn.exchange.telemetry().callerOrAddress();
         long nowNanos = nanoClock.getAsLong();
-        if (shares.admit(turn, caller, bucket, lane, maxWaiting, nowNanos)
-                == Ticket.State.WAITING) {
-            post(shares.startWaiting(nowNanos));
+        Ticket.State state;
+        synchronized (shares) {
+            state = shares.admit(turn, caller, bucket, lane, maxWaiting, nowNanos);
+        }
+        if (state == Ticket.State.WAITING) {
+            decide(shares::startWaiting);
             delay.start();
         } else {
             turn.proceed();
         }
     }
 
-    private static void post(List<Ticket> decided) {
+    /** Takes a step with the current time, and continues the requests that it starts or sheds. */
+    private void decide(LongFunction<List<Ticket>> step) {
+        List<Ticket> decided;
+        synchronized (shares) {
+            decided = step.apply(nanoClock.getAsLong());
+        }
         for (int i = 0; i < decided.size(); i++) {
             Turn turn = (Turn) decided.get(i);
             turn.exchange.runOnEventLoop(turn::proceed);
@@ -197,7 +217,7 @@ public final class AdmissionControl {
                 turn -> start(turn, body, onAdmitted),
                 () -> {
                     BodyReader.releaseIfAny(body);
-                    exchange.sendProblem(Problem.overloaded());
+                    exchange.sendProblem(Problem.beyondShare());
                 });
     }
 

@@ -292,11 +292,11 @@ public final class Subrequests<R extends Subrequests.Result> {
     private void onShed(int count) {
         isAwaitingTurn = false;
         if (hasStarted) {
-            failNextGroup(count, Problem.overloaded());
+            failNextGroup(count, Problem.beyondShare());
         } else {
             Use use = startable.element().request.use();
             exchange.telemetry().setUse(use != null ? use : RejectedUse.withoutBucket(Kind.WRITE));
-            exchange.sendProblem(Problem.overloaded());
+            exchange.sendProblem(Problem.beyondShare());
         }
         resume();
     }

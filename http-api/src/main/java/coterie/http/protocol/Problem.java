@@ -43,7 +43,15 @@ public record Problem(
     public static Problem overloaded() {
         return of(
                         ProblemCode.OVERLOADED,
-                        "the node is overloaded, and this caller has used its share: nothing was done; try again in a second")
+                        "the node is overloaded: nothing was done; try again in a second")
+                .withHeader("Retry-After", "1");
+    }
+
+    public static Problem beyondShare() {
+        return of(
+                        ProblemCode.OVERLOADED,
+                        "the node is overloaded, and this caller asks for more than its share:"
+                                + " nothing was done; try again in a second")
                 .withHeader("Retry-After", "1");
     }
 

@@ -54,7 +54,8 @@ class ConnectionMemoryTest {
     void connectionAndItsHeadersCountInThePoolUntilItCloses() {
         try (RawClient client = api.client()) {
             client.request("GET", KEY);
-            assertThat(api.memory().usedBytes()).isEqualTo(PLAIN_BYTES);
+            Await.until(
+                    "only the connection counts", () -> api.memory().usedBytes() == PLAIN_BYTES);
 
             client.send("GET / HTTP/1.1\r\nX: " + "x".repeat(10_000));
             Await.until("the headers count", () -> api.memory().usedBytes() > 100_000);

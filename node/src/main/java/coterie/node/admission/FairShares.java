@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *       share builds such a queue.
  * </ul>
  *
- * <p>Thread-safe. A method that returns tickets has started or shed them, and the caller must act
- * on their {@linkplain Ticket#state state}.
+ * <p>Not thread-safe. A method that returns tickets has started or shed them, and the caller must
+ * act on their {@linkplain Ticket#state state}.
  */
 public final class FairShares {
 
@@ -52,7 +52,8 @@ public final class FairShares {
     private static final long SWEEP_NANOS = 10_000_000_000L;
 
     /**
-     * The counts of one caller and bucket. They restart after it has been idle for a while.
+     * The counts of one caller and bucket since it first waited. They restart after it has been
+     * idle for a while.
      *
      * @param waiting the requests that wait now
      * @param waitedMicros the total wait of the started ones
@@ -93,7 +94,7 @@ public final class FairShares {
      * @return its state. If it waits, a later {@link #end}, {@link #startWaiting} or {@link #tick}
      *     returns it
      */
-    public synchronized Ticket.State admit(
+    public Ticket.State admit(
             Ticket ticket,
             String caller,
             String bucket,
@@ -152,7 +153,7 @@ public final class FairShares {
      *
      * @param work what it has taken, or 0 if that says nothing about the next one
      */
-    public synchronized List<Ticket> end(Ticket ticket, long work, long nowNanos) {
+    public List<Ticket> end(Ticket ticket, long work, long nowNanos) {
         if (ticket.state != Ticket.State.RUNNING) {
             return List.of();
         }
@@ -170,7 +171,7 @@ public final class FairShares {
     }
 
     /** Frees the room of a started request that may be idle now. Its work counts when it ends. */
-    public synchronized List<Ticket> release(Ticket ticket, long nowNanos) {
+    public List<Ticket> release(Ticket ticket, long nowNanos) {
         ticket.hasBeenReleased = true;
         laneOf(ticket).addRunning(-ticket.weight);
         reserveUsed -= ticket.usesReserve ? ticket.weight : 0;
@@ -189,8 +190,9 @@ public final class FairShares {
         long nanos = nowNanos - startedNanos;
         if (!ticket.isLight) {
             window.onEnded(startedNanos, nowNanos);
-        } else if (isTypical && (nanos - LIGHT_SLACK_NANOS) / 2 > lane.usualNanos) {
-            window.onLightRequestDelayed(startedNanos, nowNanos);
+        } else {
+            boolean isDelayed = isTypical && (nanos - LIGHT_SLACK_NANOS) / 2 > lane.usualNanos;
+            window.onLightRequestEnded(isDelayed, startedNanos, nowNanos);
         }
         if (isTypical) {
             lane.usualNanos =
@@ -201,7 +203,7 @@ public final class FairShares {
     }
 
     /** Starts the waiting requests for which there is room. */
-    public synchronized List<Ticket> startWaiting(long nowNanos) {
+    public List<Ticket> startWaiting(long nowNanos) {
         if (root.waitingCount == 0) {
             return List.of();
         }
@@ -248,7 +250,7 @@ public final class FairShares {
     }
 
     /** Whether requests wait, or the window differs from an idle node's. */
-    public synchronized boolean needsTicks() {
+    public boolean needsTicks() {
         return root.waitingCount > 0 || window.size() != window.min();
     }
 
@@ -258,7 +260,7 @@ public final class FairShares {
      *
      * @param delayNanos how long a task now waits for the busiest event loop
      */
-    public synchronized List<Ticket> tick(long delayNanos, long nowNanos) {
+    public List<Ticket> tick(long delayNanos, long nowNanos) {
         if (nowNanos - tickedNanos < TICK_NANOS) {
             return List.of();
         }
@@ -293,11 +295,11 @@ public final class FairShares {
     }
 
     /** The callers and buckets whose recent requests have waited or were shed. */
-    public synchronized List<Slowed> slowed() {
+    public List<Slowed> slowed() {
         List<Slowed> slowed = new ArrayList<>();
         root.parts.forEach((caller, callerShare) ->
                 callerShare.parts.forEach((bucket, share) -> {
-                    if (share.waitingCount > 0 || share.waitedNanos > 0 || share.shed > 0) {
+                    if (share.isSlowed()) {
                         slowed.add(
                                 new Slowed(
                                         caller.toString(),
@@ -329,8 +331,8 @@ public final class FairShares {
         laneOf(ticket).addRunning(ticket.weight);
         window.recordUse(root.running);
         Share bucket = bucketOf(ticket);
-        bucket.started += ticket.count;
         bucket.waitedNanos += ticket.count * ticket.waitedNanos;
+        bucket.started += bucket.isSlowed() ? ticket.count : 0;
         ticket.state = Ticket.State.RUNNING;
     }
 

@@ -84,6 +84,10 @@ final class Share {
         return continuations.isEmpty() ? arrivals.peek() : continuations.peek();
     }
 
+    boolean isSlowed() {
+        return waitingCount > 0 || waitedNanos > 0 || shed > 0;
+    }
+
     long leadOver(Share other) {
         return position - other.position;
     }

@@ -52,6 +52,7 @@ final class Window {
 
     private boolean hasNewLatency;
     private long fastEndNanos;
+    private long timelyEndNanos;
 
     Window(int loops, long nowNanos) {
         this.sharedMin = (long) SHARED_MIN_PER_LOOP * Math.max(2, loops);
@@ -62,6 +63,7 @@ final class Window {
         this.shrunkNanos = nowNanos - MEMORY_NANOS;
         this.roundStartNanos = nowNanos;
         this.fastEndNanos = nowNanos;
+        this.timelyEndNanos = nowNanos;
     }
 
     long size() {
@@ -85,9 +87,15 @@ final class Window {
         sharedNanos = nowNanos;
     }
 
-    /** Requests that began before the last reduction say nothing about its effect. */
-    void onLightRequestDelayed(long startedNanos, long nowNanos) {
-        if (startedNanos - shrunkNanos > 0) {
+    /**
+     * A queue delays every request, so one outlier among timely ones is no evidence. Requests that
+     * began before the last reduction say nothing about its effect.
+     */
+    void onLightRequestEnded(boolean isDelayed, long startedNanos, long nowNanos) {
+        hasRoundEnded |= startedNanos - roundStartNanos >= 0;
+        if (!isDelayed) {
+            timelyEndNanos = nowNanos;
+        } else if (startedNanos - shrunkNanos > 0 && startedNanos - timelyEndNanos > 0) {
             shrinkTo(Math.max(sharedMin, size / 2), nowNanos);
         }
     }

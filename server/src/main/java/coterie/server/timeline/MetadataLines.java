@@ -9,7 +9,7 @@ import coterie.ring.Membership;
 import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
-import coterie.ring.PostponedChange;
+import coterie.ring.PendingRingChange.PostponedChange;
 import coterie.ring.RingChange;
 import java.util.ArrayList;
 import java.util.HexFormat;

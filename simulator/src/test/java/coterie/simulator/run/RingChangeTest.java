@@ -147,7 +147,8 @@ class RingChangeTest {
                     int waiting = Set.of("join", "replace").contains(changeKind) ? 1 : 0;
                     assertThat(result.membership().epoch())
                             .as(
-                                    "3 epochs for the change, 2 for new disks, 2 to register the real disk, 1 for a newcomer's wait")
+                                    "3 epochs for the change, 2 for new disks, 2 to register the real disk,"
+                                            + " 1 for a newcomer's wait")
                             .isEqualTo(new Epoch(8 + waiting));
                 });
     }
