@@ -26,7 +26,8 @@ import picocli.CommandLine.Option;
                     + " does the same for Cassandra if it is installed. 'sick' counts failed and"
                     + " slow requests while one node of four is sick, and needs Linux 5.19"
                     + " and gcc. 'clients' measures the CPU time of the three client libraries."
-                    + " 'floods' times a quiet caller beside a busy one, also on etcd if it is installed, and needs Linux.",
+                    + " 'floods' times a quiet caller beside a busy one, also on etcd if it is"
+                    + " installed, and needs Linux.",
             "Percentiles are those of successful requests, and count from when a request was due."
                     + " 'server µs' is the CPU time of all nodes per request, and 'client µs' that of"
                     + " the load generator, which shares the machine."
