@@ -221,7 +221,7 @@ public final class FairShares {
             }
             decided.add(next);
         }
-        return decided;
+        return List.copyOf(decided);
     }
 
     /**
@@ -277,7 +277,7 @@ public final class FairShares {
         List<Ticket> decided = new ArrayList<>();
         shedLate(root, nowNanos, decided);
         decided.addAll(startWaiting(nowNanos));
-        return decided;
+        return List.copyOf(decided);
     }
 
     private void shedLate(Share share, long nowNanos, List<Ticket> decided) {
