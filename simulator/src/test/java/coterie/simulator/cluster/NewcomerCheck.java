@@ -19,7 +19,6 @@ import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChange;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
-import coterie.simulator.cluster.SteadyLoad.Type;
 import coterie.simulator.run.RingChangeScript;
 import coterie.simulator.run.SimulatedOperator;
 import java.util.ArrayList;
@@ -243,7 +242,7 @@ final class NewcomerCheck implements Interceptor {
     }
 
     private boolean isApplied() {
-        long owners = membership().ring().nonStandbyCount() - cluster.scenario().nodes().size();
+        int owners = membership().ring().nonStandbyCount() - cluster.scenario().nodes().size();
         return switch (change) {
             case JOIN, ACTIVATION -> owners == newcomers.size();
             case LEAVE, REPLACEMENT -> membership().formerMembers().size() == 1;
@@ -272,7 +271,10 @@ final class NewcomerCheck implements Interceptor {
 
     private void write() {
         Key key = Key.of(SteadyLoad.BUCKET, ("k" + writeCount++).getBytes(UTF_8));
-        Request request = request(random.nextInt(4) == 0 ? Type.STRONG_PUT : Type.PUT, key);
+        Request request =
+                request(
+                        random.nextInt(4) == 0 ? SteadyLoad.Type.STRONG_PUT : SteadyLoad.Type.PUT,
+                        key);
         sender.send(
                 request,
                 outcome -> {
@@ -284,7 +286,11 @@ final class NewcomerCheck implements Interceptor {
 
     private void read(Request write) {
         Request request =
-                request(write.type() == Type.PUT ? Type.GET : Type.STRONG_GET, write.key());
+                request(
+                        write.type() == SteadyLoad.Type.PUT
+                                ? SteadyLoad.Type.GET
+                                : SteadyLoad.Type.STRONG_GET,
+                        write.key());
         sender.send(
                 request,
                 outcome -> {
@@ -305,7 +311,7 @@ final class NewcomerCheck implements Interceptor {
     }
 
     /** A load balancer would drop a node that says that it is cut off. */
-    private Request request(Type type, Key key) {
+    private Request request(SteadyLoad.Type type, Key key) {
         List<NodeId> entries =
                 survivors.stream()
                         .filter(machine -> machine.process() != null)
@@ -328,7 +334,7 @@ final class NewcomerCheck implements Interceptor {
         return samples.reversed().stream()
                 .limit(MAX_EXAMPLES)
                 .map(sample ->
-                        "%s through %s after %d ms: %s"
+                        "%s through %s after %s ms: %s"
                                 .formatted(
                                         sample.request().type(),
                                         sample.request().through(),

@@ -36,7 +36,7 @@ class NewcomerSimulationTest {
             new NewcomerCheck(seed, next.change(), next.fate(), next.moment())
                     .run()
                     .forEach(violation ->
-                            violations.add("seed %d, %s: %s".formatted(seed, next, violation)));
+                            violations.add("seed %s, %s: %s".formatted(seed, next, violation)));
         }
 
         assertThat(violations).isEmpty();

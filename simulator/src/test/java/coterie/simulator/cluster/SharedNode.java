@@ -47,7 +47,7 @@ final class SharedNode {
 
         @Override
         public String toString() {
-            return "%s/%s: %d of %d each".formatted(caller, bucket, completedWork, meanWork);
+            return "%s/%s: %s of %s each".formatted(caller, bucket, completedWork, meanWork);
         }
     }
 
