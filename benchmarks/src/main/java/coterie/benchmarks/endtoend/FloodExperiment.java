@@ -135,7 +135,7 @@ final class FloodExperiment {
         try {
             var _ = request.toCompletableFuture().join();
         } catch (CompletionException e) {
-            throw new IOException("the data could not be loaded: " + e.getCause().getMessage(), e);
+            throw new IOException("the data could not be loaded: " + e.getCause(), e);
         }
     }
 
