@@ -198,7 +198,9 @@ public final class AdmissionControl {
         }
         for (int i = 0; i < decided.size(); i++) {
             Turn turn = (Turn) decided.get(i);
-            turn.exchange.runOnEventLoop(turn::proceed);
+            // Unlike a plain task, a timer lets the loop poll first, and so notice a disconnect.
+            Runnable proceed = () -> turn.exchange.runGuarded(turn::proceed);
+            var _ = turn.exchange.eventLoop().schedule(proceed, 1, TimeUnit.NANOSECONDS);
         }
     }
 
