@@ -61,7 +61,7 @@ final class ChangeAvailability {
                                         failed));
     }
 
-    /** Sloppy quorums are left out, because fallbacks stand in for their primaries. */
+    /** Sloppy quorums are left out, because fallbacks replace their failed primaries. */
     private static Set<Need> needs(ClusterMetadata metadata) {
         Set<Need> needs = new HashSet<>();
         Stream.concat(Stream.of(BucketProperties.DEFAULT), metadata.buckets().values().stream())

@@ -51,6 +51,9 @@ public final class FairShares {
 
     private static final long SWEEP_NANOS = 10_000_000_000L;
 
+    /** Any request may name a new bucket, so this many cause an early sweep of the idle ones. */
+    static final int MAX_NEW_BUCKETS = 2_048;
+
     /**
      * The counts of one caller and bucket since it first waited. They restart after it has been
      * idle for a while.
@@ -76,6 +79,7 @@ public final class FairShares {
     private long stallCheckNanos;
     private long tickedNanos;
     private long sweptNanos;
+    private int newBuckets;
 
     /**
      * @param loops how many event loops serve requests
@@ -101,12 +105,14 @@ public final class FairShares {
             Lane kind,
             long maxWaiting,
             long nowNanos) {
-        if (nowNanos - sweptNanos > SWEEP_NANOS) {
+        if (nowNanos - sweptNanos > SWEEP_NANOS || newBuckets >= MAX_NEW_BUCKETS) {
+            newBuckets = 0;
             sweptNanos = nowNanos;
             root.sweep();
         }
         Share callerShare = root.part(caller);
         Share bucketShare = callerShare.part(bucket);
+        newBuckets += bucketShare.parts.isEmpty() ? 1 : 0;
         Share lane = bucketShare.part(kind);
         if (!lane.hasMeasurement) {
             lane.estimate = kind.initialEstimate();
@@ -313,6 +319,10 @@ public final class FairShares {
         return slowed;
     }
 
+    int bucketCount() {
+        return root.parts.values().stream().mapToInt(caller -> caller.parts.size()).sum();
+    }
+
     private boolean hasRoom(Share caller) {
         return caller.running < window.size() - (root.running - stalledWeight);
     }
@@ -352,7 +362,7 @@ public final class FairShares {
         return nowNanos - ticket.arrivedNanos > ticket.timeoutNanos / MAX_WAIT_DIVISOR;
     }
 
-    /** What a read costs is known only afterwards, so the lane's earlier requests stand in. */
+    /** What a read costs is known only afterwards, so it is estimated from earlier ones. */
     private static long estimate(Ticket ticket) {
         return Math.max(ticket.knownWork, ticket.count * laneOf(ticket).estimate);
     }
