@@ -76,7 +76,7 @@ sealed interface MetadataControl extends ClusterChanges {
 
         @Override
         public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-            firstShard.post(() -> log.propose(command, timeoutNanos, listener));
+            firstShard.post(() -> ring.submit(command, timeoutNanos, listener));
         }
 
         @Override

@@ -88,13 +88,17 @@ public record Membership(
         PendingRingChange change = currentOrNextChange();
         if (change != null) {
             for (Member member : change.targetRing().members()) {
-                if (member.canOwnPartitions()
-                        && !ring.member(member.id()).map(Member::canOwnPartitions).orElse(false)) {
+                if (member.canOwnPartitions() && !ownsPartitions(member.id())) {
                     newcomers.add(member.id());
                 }
             }
         }
         return newcomers;
+    }
+
+    /** False for a standby, and for a newcomer until its change has ended. */
+    public boolean ownsPartitions(NodeId node) {
+        return ring.member(node).map(Member::canOwnPartitions).orElse(false);
     }
 
     /** Returns the rings that route requests in this epoch. */

@@ -85,15 +85,22 @@ final class ChangeGuard {
                 : Set.of();
     }
 
+    /** Postpones an operator's ring change if the leader would at once step back from it. */
+    Command postponeIfHarmful(ClusterMetadata state, Command command) {
+        if (!(command instanceof Command.ChangeRing change)
+                || !state.supports(ClusterVersion.V0_11)
+                || state.membership().hasChange()
+                || failedMembers(state.membership()).isEmpty()) {
+            return command;
+        }
+        return mustStepBack(state.apply(change).state()) ? new Command.Postpone(change) : command;
+    }
+
     /** The command that the leader must propose before any other, or null. */
     @Nullable Command nextCommand(ClusterMetadata state, long nowNanos) {
         Membership membership = state.membership();
         if (membership.pendingChange() != null) {
-            return membership.canStepBack()
-                            && state.supports(ClusterVersion.V0_11)
-                            && isHarmful(state)
-                    ? new Command.StepBack(membership.epoch())
-                    : null;
+            return mustStepBack(state) ? new Command.StepBack(membership.epoch()) : null;
         }
         if (membership.postponedChange() == null) {
             return null;
@@ -107,6 +114,11 @@ final class ChangeGuard {
                                 .allMatch(newcomer -> isRunning(newcomer, membership.epoch()))
                 ? new Command.Advance(membership.epoch())
                 : null;
+    }
+
+    private boolean mustStepBack(ClusterMetadata state) {
+        Membership membership = state.membership();
+        return membership.canStepBack() && state.supports(ClusterVersion.V0_11) && isHarmful(state);
     }
 
     /** A new member counts as reachable until a probe fails, so only its report proves it runs. */

@@ -114,7 +114,7 @@ public final class JoinHandler {
     public static Command commandToAdd(
             RingChange change, MemberAddress address, ClusterMetadata metadata) {
         Command.Begin begin = new Command.Begin(change, address);
-        return metadata.supports(ClusterVersion.V0_11) ? new Command.Enlist(begin) : begin;
+        return metadata.supports(ClusterVersion.V0_11) ? new Command.Postpone(begin) : begin;
     }
 
     private static boolean isRegistered(JoinRequest request, ClusterMetadata metadata) {

@@ -4,6 +4,7 @@ import coterie.cluster.environment.Environment;
 import coterie.cluster.membership.log.Candidacy;
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.membership.log.MetadataLogView;
+import coterie.cluster.membership.log.ProposalResult;
 import coterie.cluster.membership.log.Ticker;
 import coterie.cluster.message.LeaseGrant;
 import coterie.cluster.message.NodeMessage.ClockMessage;
@@ -22,6 +23,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.storage.version.Value;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,12 +119,22 @@ public final class RingController {
         metadataLog.addMetadataListener(this::onMetadataChanged);
         metadataLog.addLeadershipListener(this::onLeadershipConfirmed);
         metadataLog.configureElections(
-                new Candidacy(self, port::healthOf, port::isReachable, port::pauseCount),
+                new Candidacy(
+                        self, port::healthOf, port::isReachable, this::isStandby, port::pauseCount),
                 this::reportIfDue);
     }
 
     public void start() {
         ticker.tick();
+    }
+
+    /** Proposes an operator's command. A ring change that would stop requests is postponed. */
+    public void submit(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
+        ClusterMetadata state = metadataLog.state();
+        metadataLog.propose(
+                state == null ? command : guard.postponeIfHarmful(state, command),
+                timeoutNanos,
+                listener);
     }
 
     /** Called when the health of any member changes, including this node's. */
@@ -245,6 +257,11 @@ public final class RingController {
             lastVoterAsked = (lastVoterAsked + 1) % voters.size();
             metadataLog.catchUp(voters.get(lastVoterAsked));
         }
+    }
+
+    private boolean isStandby(NodeId node) {
+        ClusterMetadata state = metadataLog.state();
+        return state != null && !state.membership().ownsPartitions(node);
     }
 
     private boolean isIdle() {

@@ -141,9 +141,8 @@ final class VoterSelector {
         return size;
     }
 
-    /** A newcomer counts as a standby until its ring change has ended. */
     private boolean isStandby(NodeId node) {
-        return !membership.ring().member(node).map(Member::canOwnPartitions).orElse(false);
+        return !membership.ownsPartitions(node);
     }
 
     /**

@@ -227,16 +227,12 @@ public record ClusterMetadata(
     /** Only for metadata that needs no migration. */
     public CommandResult apply(Command command) {
         return switch (command) {
-            case Command.Begin begin -> beginRingChange(begin.change(), addressesWith(begin));
-            case Command.Enlist(Command.Begin begin) ->
-                    applyRingChangeResult(
-                            membership.postpone(begin.change(), largestN()), addressesWith(begin));
+            case Command.ChangeRing change -> changeRing(change, false);
+            case Command.Postpone(Command.ChangeRing change) -> changeRing(change, true);
             case Command.StepBack(Epoch from) ->
                     from.equals(membership.epoch())
                             ? with(membership.stepBack(), addresses)
                             : unchanged();
-            case Command.SetMember set -> changeWeightsOrZones(List.of(set));
-            case Command.SetMembers set -> changeWeightsOrZones(set.each());
             case Command.SetLease set -> set(set);
             case Command.Upgrade upgrade -> upgrade(upgrade);
             case Command.HintsDrained drained -> makeBucketsStrict(drained);
@@ -300,9 +296,18 @@ public record ClusterMetadata(
         return newAddresses;
     }
 
-    private CommandResult beginRingChange(
-            RingChange change, SortedMap<NodeId, MemberAddress> newAddresses) {
-        return applyRingChangeResult(membership.propose(change, largestN()), newAddresses);
+    private CommandResult changeRing(Command.ChangeRing command, boolean isPostponed) {
+        RingChange change =
+                switch (command) {
+                    case Command.Begin begin -> begin.change();
+                    case Command.SetMember set -> reshaping(List.of(set));
+                    case Command.SetMembers set -> reshaping(set.each());
+                };
+        return applyRingChangeResult(
+                isPostponed
+                        ? membership.postpone(change, largestN())
+                        : membership.propose(change, largestN()),
+                command instanceof Command.Begin begin ? addressesWith(begin) : addresses);
     }
 
     private CommandResult upgrade(Command.Upgrade upgrade) {
@@ -344,18 +349,15 @@ public record ClusterMetadata(
         return with(next).with(membership.skipToEpoch(command.at().next()), strong);
     }
 
-    /**
-     * Begins a change of weights or zones. An unknown member gets placeholder attributes here, and
-     * the change is then rejected.
-     */
-    private CommandResult changeWeightsOrZones(List<Command.SetMember> commands) {
+    /** An unknown member gets placeholder attributes here, and the change is then rejected. */
+    private RingChange reshaping(List<Command.SetMember> commands) {
         List<RingChange> parts = new ArrayList<>();
         for (Command.SetMember command : commands) {
             Member current =
                     membership.ring().member(command.member()).orElse(Member.of(command.member()));
             parts.add(new RingChange.Reshape(command.appliedTo(current)));
         }
-        return beginRingChange(RingChange.of(parts), addresses);
+        return RingChange.of(parts);
     }
 
     /** Includes the default N, because a bucket without configured properties may be in use. */

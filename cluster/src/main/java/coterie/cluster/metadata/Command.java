@@ -15,18 +15,21 @@ import org.jspecify.annotations.Nullable;
 /** An entry of the metadata log. Its effect depends on the entries before it. */
 public sealed interface Command {
 
+    /** A command that asks for a ring change. */
+    sealed interface ChangeRing extends Command {}
+
     /**
      * Begins a ring change.
      *
      * @param address the address of the node that the change adds, or null if it adds none
      */
-    record Begin(RingChange change, @Nullable MemberAddress address) implements Command {}
+    record Begin(RingChange change, @Nullable MemberAddress address) implements ChangeRing {}
 
     /**
-     * Adds a node as a standby, and postpones the change that gives it partitions. It requires
-     * {@link ClusterVersion#V0_11}.
+     * Accepts a ring change, but lets the leader decide when it begins. A node that it adds is a
+     * standby until then. It requires {@link ClusterVersion#V0_11}.
      */
-    record Enlist(Begin begin) implements Command {}
+    record Postpone(ChangeRing change) implements Command {}
 
     /**
      * Returns to the old ring, and postpones the change in progress. It requires {@link
@@ -44,7 +47,7 @@ public sealed interface Command {
      * @param zone the new zone, or null to keep it
      */
     record SetMember(NodeId member, @Nullable Integer weight, @Nullable String zone)
-            implements Command {
+            implements ChangeRing {
 
         /**
          * @throws IllegalArgumentException if the weight or zone is invalid
@@ -73,7 +76,7 @@ public sealed interface Command {
      *
      * @param each one update for each member
      */
-    record SetMembers(List<SetMember> each) implements Command {
+    record SetMembers(List<SetMember> each) implements ChangeRing {
 
         /**
          * @throws IllegalArgumentException unless there are two or more different members

@@ -59,7 +59,7 @@ public final class MetadataCodec {
     private static final int BEGIN_EPOCH = 27;
     private static final int SET_DIRECTORY = 28;
     private static final int HINTS_DRAINED = 35;
-    private static final int ENLIST = 36;
+    private static final int POSTPONE = 36;
     private static final int STEP_BACK = 37;
 
     private static final int SLOPPY_FLAG = 1;
@@ -180,14 +180,12 @@ public final class MetadataCodec {
         Output out = new Output();
         out.u8(COMMAND_FORMAT);
         switch (command) {
-            case Command.Begin begin -> put(out, BEGIN, begin);
-            case Command.Enlist enlist -> put(out, ENLIST, enlist.begin());
-            case Command.StepBack stepBack -> put(out, STEP_BACK, stepBack.from());
-            case Command.SetMember set -> {
-                out.u8(SET_MEMBER);
-                put(out, set);
+            case Command.ChangeRing change -> put(out, change);
+            case Command.Postpone(Command.ChangeRing change) -> {
+                out.u8(POSTPONE);
+                put(out, change);
             }
-            case Command.SetMembers set -> put(out, set);
+            case Command.StepBack stepBack -> put(out, STEP_BACK, stepBack.from());
             case Command.SetLease set -> put(out, set);
             case Command.Upgrade upgrade -> put(out, upgrade);
             case Command.HintsDrained drained -> put(out, HINTS_DRAINED, drained.at());
@@ -258,8 +256,8 @@ public final class MetadataCodec {
     private static Command readCommand(Input in) throws MalformedException {
         int kind = in.u8();
         return switch (kind) {
-            case BEGIN -> readBegin(in);
-            case ENLIST -> new Command.Enlist(readBegin(in));
+            case BEGIN, SET_MEMBER, SET_MEMBERS -> readRingChange(kind, in);
+            case POSTPONE -> new Command.Postpone(readRingChange(in.u8(), in));
             case STEP_BACK -> new Command.StepBack(MembershipCodec.readEpoch(in));
             case ADVANCE -> new Command.Advance(MembershipCodec.readEpoch(in));
             case CANCEL -> new Command.Cancel();
@@ -281,8 +279,6 @@ public final class MetadataCodec {
                     new Command.Dropped(new NodeId(in.text()), MembershipCodec.readEpoch(in));
             case RELOCATE -> new Command.Relocate(new NodeId(in.text()), readAddress(in));
             case NEW_GENERATION -> new Command.NewGeneration(MembershipCodec.readEpoch(in));
-            case SET_MEMBER -> readSetMember(in);
-            case SET_MEMBERS -> readSetMembers(in);
             case REMOVE_BUCKET -> new Command.RemoveBucket(readBucketName(in), false);
             case REMOVE_BUCKET_AND_EARLIER_N -> new Command.RemoveBucket(readBucketName(in), true);
             case SET_LEASE -> new Command.SetLease(in.u64(), MembershipCodec.readEpoch(in));
@@ -311,13 +307,30 @@ public final class MetadataCodec {
         };
     }
 
-    private static Command.Begin readBegin(Input in) throws MalformedException {
-        return new Command.Begin(
-                MembershipCodec.readChange(in), in.u8() == 0 ? null : readAddress(in));
+    private static Command.ChangeRing readRingChange(int kind, Input in) throws MalformedException {
+        return switch (kind) {
+            case BEGIN ->
+                    new Command.Begin(
+                            MembershipCodec.readChange(in), in.u8() == 0 ? null : readAddress(in));
+            case SET_MEMBER -> readSetMember(in);
+            case SET_MEMBERS -> readSetMembers(in);
+            default -> throw new MalformedException("command " + kind + " is no ring change");
+        };
     }
 
-    private static void put(Output out, int kind, Command.Begin begin) {
-        out.u8(kind);
+    private static void put(Output out, Command.ChangeRing change) {
+        switch (change) {
+            case Command.Begin begin -> put(out, begin);
+            case Command.SetMember set -> {
+                out.u8(SET_MEMBER);
+                put(out, set);
+            }
+            case Command.SetMembers set -> put(out, set);
+        }
+    }
+
+    private static void put(Output out, Command.Begin begin) {
+        out.u8(BEGIN);
         MembershipCodec.put(out, begin.change());
         MemberAddress address = begin.address();
         out.u8(address == null ? 0 : 1);
@@ -445,7 +458,7 @@ public final class MetadataCodec {
         MembershipCodec.put(out, upgrade.at());
     }
 
-    private static Command readSetMembers(Input in) throws MalformedException {
+    private static Command.SetMembers readSetMembers(Input in) throws MalformedException {
         List<Command.SetMember> updates = new ArrayList<>();
         for (int remaining = in.count(2); remaining > 0; remaining--) {
             updates.add(readSetMember(in));

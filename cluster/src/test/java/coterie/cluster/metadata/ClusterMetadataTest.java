@@ -239,7 +239,7 @@ class ClusterMetadataTest {
                         Command command =
                                 switch (drawn) {
                                     case Command.Begin begin when begin.address() != null ->
-                                            new Command.Enlist(begin);
+                                            new Command.Postpone(begin);
                                     case Command.Advance _, Command.Dropped _, Command.Identify _ ->
                                             new Command.Advance(epoch);
                                     case Command.SetDisk _ -> new Command.StepBack(epoch);

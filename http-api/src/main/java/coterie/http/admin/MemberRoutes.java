@@ -230,7 +230,7 @@ public final class MemberRoutes {
 
     /** The ring change that results from an accepted patch. */
     private static RingChange resultingChange(Membership after, List<NodeId> ids) {
-        PendingRingChange pending = after.pendingChange();
+        PendingRingChange pending = after.currentOrNextChange();
         return pending == null
                 ? RingChange.of(
                         ids.stream()

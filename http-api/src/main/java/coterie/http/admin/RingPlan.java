@@ -45,7 +45,9 @@ final class RingPlan {
             NodeId self,
             List<StorageStatistics> storage) {
         Membership membership = after.membership();
-        PendingRingChange pendingChange = membership.pendingChange();
+        PendingRingChange next = membership.currentOrNextChange();
+        PendingRingChange pendingChange =
+                next != null && next.change().equals(change) ? next : membership.pendingChange();
         Ring from = pendingChange == null ? before.membership().ring() : membership.ring();
         Ring to = pendingChange == null ? membership.ring() : pendingChange.targetRing();
         int n = Math.min(BucketProperties.DEFAULT.n(), from.nonStandbyCount());

@@ -26,6 +26,18 @@ class NewcomerSimulationTest {
     }
 
     @Test
+    void standbysThatAreKnownToBeDownGetNoPartitions() {
+        assertThat(new NewcomerCheck(90, Change.ACTIVATION, Fate.CRASH, Moment.BEFORE).run())
+                .isEmpty();
+    }
+
+    @Test
+    void memberThatCannotReachTheStandbysKeepsItsLease() {
+        assertThat(new NewcomerCheck(99, Change.ACTIVATION, Fate.BROKEN_LINK, Moment.BEFORE).run())
+                .isEmpty();
+    }
+
+    @Test
     @Tag("long")
     @Tag("ring-changes")
     void noChangeCausesAnOutageForManySeeds() {

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An unfit leader does not resign: a healthy voter takes over. That needs nothing from the
  * leader's disk, and the leader grants leases until then.
+ *
+ * <p>A standby gives way in the same manner. Every member needs the leader for its lease, and a
+ * node without data must not be able to stop one.
  */
 public final class Candidacy {
 
@@ -29,6 +32,7 @@ public final class Candidacy {
     private final NodeId self;
     private final Function<NodeId, Health> health;
     private final Predicate<NodeId> isReachable;
+    private final Predicate<NodeId> isStandby;
     private final LongSupplier pauseCount;
     private @Nullable NodeId unfitLeader;
     private long turnsStartNanos;
@@ -39,7 +43,9 @@ public final class Candidacy {
             NodeId self,
             Function<NodeId, Health> health,
             Predicate<NodeId> isReachable,
+            Predicate<NodeId> isStandby,
             LongSupplier pauseCount) {
+        this.isStandby = isStandby;
         this.pauseCount = pauseCount;
         this.self = self;
         this.health = health;
@@ -59,7 +65,10 @@ public final class Candidacy {
         if (resumedNanos != null && voters.size() > 1) {
             return Long.MAX_VALUE;
         }
-        return successorsOf(self, voters).isEmpty() ? 0 : UNFIT_DELAY_NANOS;
+        if (successorsOf(self, voters).isEmpty()) {
+            return 0;
+        }
+        return isSick(self) ? UNFIT_DELAY_NANOS : TURN_NANOS;
     }
 
     /** Returns true once in each of this node's turns to take over from an unfit leader. */
@@ -67,8 +76,9 @@ public final class Candidacy {
         NodeId leader = view.leader();
         List<NodeId> successors = leader == null ? List.of() : successorsOf(leader, view.voters());
         // An election needs a majority of working disks, but the leader grants leases without any.
-        boolean canElect = 2 * successors.size() > view.voters().size();
-        if (leader == null || !canElect || !successors.contains(self)) {
+        if (leader == null
+                || !successors.contains(self)
+                || 2 * healthy(view.voters()).size() <= view.voters().size()) {
             unfitLeader = null;
             return false;
         }
@@ -83,12 +93,22 @@ public final class Candidacy {
         return true;
     }
 
-    /** The healthy voters if this one is unfit to lead, and otherwise none. */
+    /** The voters that are fitter to lead than this one. */
     private List<NodeId> successorsOf(NodeId voter, List<NodeId> voters) {
-        Health state = health.apply(voter);
-        if (!state.isDiskFault() && state != Health.STOPPING) {
-            return List.of();
+        if (isSick(voter)) {
+            return healthy(voters);
         }
+        return isStandby.test(voter)
+                ? healthy(voters).stream().filter(isStandby.negate()).toList()
+                : List.of();
+    }
+
+    private boolean isSick(NodeId voter) {
+        Health state = health.apply(voter);
+        return state.isDiskFault() || state == Health.STOPPING;
+    }
+
+    private List<NodeId> healthy(List<NodeId> voters) {
         return voters.stream()
                 .filter(other -> isReachable.test(other) && health.apply(other) == Health.HEALTHY)
                 .toList();

@@ -112,7 +112,7 @@ public final class MetadataLog {
         this.environment = environment;
         this.saves = new SaveQueue(protocol, storedState, store, environment);
         this.listener = listener;
-        this.candidacy = new Candidacy(self, _ -> Health.HEALTHY, _ -> true, () -> 0);
+        this.candidacy = new Candidacy(self, _ -> Health.HEALTHY, _ -> true, _ -> false, () -> 0);
         this.stateMachine = new MetadataStateMachine(listener::onUndecodable);
         this.log = protocol.open(self, storedState, stateMachine, environment);
         this.publishedMetadata = stateMachine.state();
