@@ -2,9 +2,11 @@ package coterie.node;
 
 import coterie.cluster.message.NodeMessage.HealthMessage;
 import coterie.cluster.message.NodeMessage.HealthMessage.HealthReport;
+import coterie.cluster.message.NodeMessage.HealthMessage.SlowRequestReport;
 import coterie.cluster.message.NodeMessage.HealthMessage.StopAcknowledged;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Health;
+import coterie.cluster.status.SlowRequest;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
@@ -47,6 +49,7 @@ final class HealthMonitor {
     private volatile Map<NodeId, Health> unhealthyMembers = new TreeMap<>();
     private volatile Map<NodeId, Long> readLatencies = new TreeMap<>();
     private volatile boolean areMostDisksUnusable;
+    private volatile Consumer<SlowRequest> slowRequestListener = _ -> {};
 
     private record ReceivedReport(HealthReport report, long receivedNanos) {}
 
@@ -68,6 +71,15 @@ final class HealthMonitor {
 
     long readLatencyNanos(NodeId peer) {
         return readLatencies.getOrDefault(peer, 0L);
+    }
+
+    void setSlowRequestListener(Consumer<SlowRequest> listener) {
+        slowRequestListener = listener;
+    }
+
+    void report(SlowRequest request) {
+        SlowRequestReport report = new SlowRequestReport(shard.epoch(), request);
+        peers().forEach(peer -> shard.environment().send(peer, report));
     }
 
     void start() {
@@ -217,6 +229,7 @@ final class HealthMonitor {
                             shard.environment().send(from, new StopAcknowledged(shard.epoch())));
                 }
             }
+            case SlowRequestReport report -> slowRequestListener.accept(report.request());
             case StopAcknowledged _ -> stopAwaiting(from);
         }
     }

@@ -31,6 +31,7 @@ import coterie.cluster.shard.Rings;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Health;
 import coterie.cluster.status.ReclaimKind;
+import coterie.cluster.status.SlowRequest;
 import coterie.replication.rollback.Refusal;
 import coterie.replication.rollback.RollbackGuard;
 import coterie.replication.rollback.RollbackInputs;
@@ -606,6 +607,16 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     @Override
     public void trustCopiedDirectory() {
         shards.postToComponent(rollbackGuard, RollbackGuard::trustCopiedDirectory);
+    }
+
+    @Override
+    public void reportSlowRequest(SlowRequest request) {
+        firstShard.post(() -> healthMonitor.report(request));
+    }
+
+    @Override
+    public void setSlowRequestListener(Consumer<SlowRequest> listener) {
+        healthMonitor.setSlowRequestListener(listener);
     }
 
     @Override

@@ -5,6 +5,7 @@ import coterie.cluster.message.TransferStatus;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Credential;
 import coterie.cluster.status.Health;
+import coterie.cluster.status.SlowRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
@@ -13,6 +14,7 @@ import coterie.ring.Topology;
 import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** One node's view of the cluster's metadata and of its members' reachability. Thread-safe. */
@@ -66,6 +68,12 @@ public interface ClusterView {
     default boolean mayHaveBacklog() {
         return false;
     }
+
+    /** Tells the other members, whose callers may be the cause. */
+    default void reportSlowRequest(SlowRequest request) {}
+
+    /** The listener receives the other members' reports, on any thread. */
+    default void setSlowRequestListener(Consumer<SlowRequest> listener) {}
 
     /** The estimated 95th percentile of a connected peer's read latency, and otherwise 0. */
     default long readLatencyNanos(NodeId peer) {

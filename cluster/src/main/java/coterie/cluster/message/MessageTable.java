@@ -4,6 +4,7 @@ import coterie.cluster.message.FeedPeerRequest.AwaitChanges;
 import coterie.cluster.message.NodeMessage.ClockMessage.ClockReading;
 import coterie.cluster.message.NodeMessage.ClockMessage.ReadClock;
 import coterie.cluster.message.NodeMessage.HealthMessage.HealthReport;
+import coterie.cluster.message.NodeMessage.HealthMessage.SlowRequestReport;
 import coterie.cluster.message.NodeMessage.HealthMessage.StopAcknowledged;
 import coterie.cluster.message.PeerReply.Ack;
 import coterie.cluster.message.PeerReply.Stored;
@@ -132,6 +133,10 @@ final class MessageTable {
                     row(0xA7, ClockReading.class, (_, epoch, in) -> ClockReading.decode(epoch, in)),
                     row(0xA8, HealthReport.class, (_, epoch, in) -> HealthReport.decode(epoch, in)),
                     row(0xA9, StopAcknowledged.class, (_, epoch, _) -> new StopAcknowledged(epoch)),
+                    row(
+                            0xAA,
+                            SlowRequestReport.class,
+                            (_, epoch, in) -> SlowRequestReport.decode(epoch, in)),
                     row(0xB0, AcceptorResponse.class, AcceptorResponse::decode),
                     row(0xB1, RegisterReply.ProposeReply.class, RegisterReply.ProposeReply::decode),
                     row(0xB2, RegisterReply.Registers.class, RegisterReply.Registers::decode),

@@ -1,6 +1,7 @@
 package coterie.cluster.message;
 
 import coterie.cluster.status.Health;
+import coterie.cluster.status.SlowRequest;
 import coterie.ring.Epoch;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
@@ -75,7 +76,7 @@ public sealed interface NodeMessage extends Message
         }
     }
 
-    /** A message about a node's {@link Health}. Healthy nodes with fast disks send none. */
+    /** A message about a node's {@link Health} or speed. Healthy, fast nodes send none. */
     sealed interface HealthMessage extends NodeMessage {
 
         /**
@@ -109,6 +110,23 @@ public sealed interface NodeMessage extends Message
                         epoch,
                         state < STATES.size() ? STATES.get(state) : Health.STARTING,
                         MessageFields.readNonNegativeInt(in));
+            }
+        }
+
+        /** Asks the receiver to keep less of its busy callers' work in flight. */
+        record SlowRequestReport(Epoch epoch, SlowRequest request) implements HealthMessage {
+
+            @Override
+            public void encode(Output out) {
+                out.text(request.caller());
+                out.text(request.bucket());
+                out.u64(request.nanos());
+                out.u8(request.isDelayed() ? 1 : 0);
+            }
+
+            static SlowRequestReport decode(Epoch epoch, Input in) throws MalformedException {
+                return new SlowRequestReport(
+                        epoch, new SlowRequest(in.text(), in.text(), in.u64(), (in.u8() & 1) != 0));
             }
         }
 

@@ -1,7 +1,11 @@
 package coterie.cluster.transport;
 
+import coterie.cluster.message.ConsensusMessage;
+import coterie.cluster.message.Gossip;
+import coterie.cluster.message.LeaseGrant;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.RingReport;
 import coterie.storage.binary.Output;
 import coterie.storage.memory.HeapCost;
 import coterie.storage.memory.Quota;
@@ -23,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The first frame of an iteration queues a flush task behind the other tasks, so the replies to
  * requests that arrived in one read are sent in one system call. The socket holds at most {@link
  * #WINDOW_BYTES} at a time, because its buffers are off-heap. A frame within that window is copied
- * off-heap immediately, and the rest wait in a backlog on the heap.
+ * off-heap immediately, and the rest wait in a backlog on the heap. Leases and gossip pass that
+ * backlog, which a slow link may need many seconds for.
  */
 final class Outbox {
 
@@ -52,6 +57,9 @@ final class Outbox {
 
     /** Each buffer has an array of its own, which counts against the quota. */
     private final Deque<ByteBuffer> backlog = new ArrayDeque<>(0);
+
+    /** The part of the backlog that goes first. Both have two buffers for each frame. */
+    private final Deque<ByteBuffer> urgent = new ArrayDeque<>(0);
 
     private int backlogBytes;
     private int inFlightBytes;
@@ -90,8 +98,10 @@ final class Outbox {
         delayed.forEach(ByteBuf::release);
         delayed.clear();
         batch = null;
-        backlog.forEach(part -> memory.release(HeapCost.ofArray(part.capacity())));
-        backlog.clear();
+        for (Deque<ByteBuffer> queue : List.of(urgent, backlog)) {
+            queue.forEach(part -> memory.release(HeapCost.ofArray(part.capacity())));
+            queue.clear();
+        }
         backlogBytes = 0;
         inFlightBytes = 0;
         frameLimitBytes = localFrameLimitBytes;
@@ -118,12 +128,19 @@ final class Outbox {
                             message.id(), message.epoch(), PeerReply.Reason.OVERLOADED));
         }
         if (fits) {
-            append(encoded.array(), length);
+            append(encoded.array(), length, isUrgent(message) ? urgent : backlog);
             hasSentSinceHeartbeat = true;
             counters.framesOut.increment();
             flushLater();
         }
         return fits;
+    }
+
+    private static boolean isUrgent(Message message) {
+        return message instanceof Gossip
+                || message instanceof ConsensusMessage
+                || message instanceof RingReport
+                || message instanceof LeaseGrant;
     }
 
     private boolean hasMemoryFor(long bytes) {
@@ -150,7 +167,7 @@ final class Outbox {
     /** Queues a heartbeat, unless a message was sent in this interval or is still being written. */
     void addHeartbeat() {
         if (!hasSentSinceHeartbeat && backlogBytes == 0 && inFlightBytes == 0) {
-            append(HEARTBEAT, HEARTBEAT.length);
+            append(HEARTBEAT, HEARTBEAT.length, backlog);
             flushLater();
         }
         hasSentSinceHeartbeat = false;
@@ -163,12 +180,12 @@ final class Outbox {
         writeBatch(backlogBytes);
     }
 
-    private void append(byte[] frame, int length) {
+    private void append(byte[] frame, int length, Deque<ByteBuffer> queue) {
         int neededBytes = FrameReader.HEADER_BYTES + length;
         if (socket != null && backlogBytes == 0 && neededBytes <= WINDOW_BYTES - inFlightBytes) {
             reserveInBatch(socket, neededBytes).writeInt(length).writeBytes(frame, 0, length);
         } else {
-            addToBacklog(frame, length);
+            addToBacklog(frame, length, queue);
         }
     }
 
@@ -183,7 +200,7 @@ final class Outbox {
         return batch;
     }
 
-    private void addToBacklog(byte[] frame, int length) {
+    private void addToBacklog(byte[] frame, int length, Deque<ByteBuffer> queue) {
         ByteBuffer header = ByteBuffer.allocate(FrameReader.HEADER_BYTES).putInt(0, length);
         // The loop does not reuse so large a buffer, so it needs no copy.
         boolean isOwned = frame.length > ShardLoop.MAX_RETAINED_BYTES;
@@ -191,7 +208,7 @@ final class Outbox {
                 ByteBuffer.wrap(isOwned ? frame : Arrays.copyOf(frame, length), 0, length);
         for (ByteBuffer part : List.of(header, body)) {
             memory.forceAcquire(HeapCost.ofArray(part.capacity()));
-            backlog.add(part);
+            queue.add(part);
             backlogBytes += part.remaining();
         }
     }
@@ -253,14 +270,20 @@ final class Outbox {
     private void moveBacklogTo(ByteBuf target, int bytes) {
         backlogBytes -= bytes;
         for (int left = bytes; left > 0; ) {
-            ByteBuffer part = backlog.element();
+            Deque<ByteBuffer> queue = urgent.isEmpty() || isWithinFrame() ? backlog : urgent;
+            ByteBuffer part = queue.element();
             int length = Math.min(left, part.remaining());
             target.writeBytes(part.array(), part.arrayOffset() + part.position(), length);
             part.position(part.position() + length);
             left -= length;
             if (!part.hasRemaining()) {
-                memory.release(HeapCost.ofArray(backlog.remove().capacity()));
+                memory.release(HeapCost.ofArray(queue.remove().capacity()));
             }
         }
+    }
+
+    /** Whether a part of the backlog's first frame has been written. */
+    private boolean isWithinFrame() {
+        return backlog.size() % 2 == 1 || (!backlog.isEmpty() && backlog.element().position() > 0);
     }
 }

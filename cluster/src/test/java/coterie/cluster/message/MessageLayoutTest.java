@@ -25,6 +25,7 @@ import coterie.cluster.message.RollbackMessage.PurgeReport;
 import coterie.cluster.message.RollbackMessage.WitnessReply;
 import coterie.cluster.message.RollbackMessage.WitnessRequest;
 import coterie.cluster.status.Health;
+import coterie.cluster.status.SlowRequest;
 import coterie.consensus.LogSlot;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -474,6 +475,9 @@ class MessageLayoutTest {
                 new HealthMessage.HealthReport(EPOCH, Health.DISK_SLOW, 400),
                 "a8" + header + "03" + "00000190");
         assertLayout(new HealthMessage.StopAcknowledged(EPOCH), "a9" + header);
+        assertLayout(
+                new HealthMessage.SlowRequestReport(EPOCH, new SlowRequest("c", "b", 9, true)),
+                "aa" + header + "0163" + "0162" + "0000000000000009" + "01");
     }
 
     @Test

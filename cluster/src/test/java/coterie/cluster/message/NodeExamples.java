@@ -3,6 +3,7 @@ package coterie.cluster.message;
 import coterie.cluster.message.NodeMessage.ClockMessage;
 import coterie.cluster.message.NodeMessage.HealthMessage;
 import coterie.cluster.status.Health;
+import coterie.cluster.status.SlowRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -49,7 +50,11 @@ final class NodeExamples {
                             Gen.oneOf(List.of(Health.HEALTHY, Health.DISK_FULL, Health.CUT_OFF))
                                     .generate(random),
                             random.nextInt(Integer.MAX_VALUE));
-            default -> new HealthMessage.StopAcknowledged(epoch);
+            default ->
+                    random.nextBoolean()
+                            ? new HealthMessage.StopAcknowledged(epoch)
+                            : new HealthMessage.SlowRequestReport(
+                                    epoch, new SlowRequest("c", "b", millis, random.nextBoolean()));
         };
     }
 

@@ -227,7 +227,7 @@ class OutboxTest {
     }
 
     @Test
-    void carriesAFrameThatIsLongerThanTheWindow() throws Exception {
+    void gossipPassesTheBacklogButNotAFrameThatHasBegun() throws Exception {
         try (TransportFixture fixture = new TransportFixture()) {
             PeerSettings.Limits limits = PeerSettings.Limits.forMaxValueBytes(1 << 20);
             RecordingPeerListener listener1 = new RecordingPeerListener();
@@ -238,16 +238,20 @@ class OutboxTest {
             fixture.start(fixture.settings(TransportFixture.CLUSTER, N2, limits), listener2);
             listener1.waitFor("connected n2");
             Message large = writeRequestOfSize(10 << 20);
+            Message small = writeRequestOfSize(1);
             ShardLoop shard = n1.shards().getFirst();
             shard.mailbox()
                     .post(() -> {
                         shard.environment().send(N2, PING);
                         shard.environment().send(N2, large);
+                        shard.environment().send(N2, small);
                         shard.environment().send(N2, PING);
+                        // This follows the first flush.
+                        shard.execute(() -> shard.environment().send(N2, PING));
                     });
-            assertThat(listener2.nextMessage().message()).isEqualTo(PING);
-            assertThat(listener2.nextMessage().message()).isEqualTo(large);
-            assertThat(listener2.nextMessage().message()).isEqualTo(PING);
+            for (Message expected : List.of(PING, PING, large, PING, small)) {
+                assertThat(listener2.nextMessage().message()).isEqualTo(expected);
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 package coterie.http.edge;
 
 import coterie.cluster.membership.ClusterView;
+import coterie.cluster.status.SlowRequest;
 import coterie.http.protocol.Problem;
 import coterie.http.usage.RequestMeter;
 import coterie.node.admission.FairShares;
@@ -82,12 +83,19 @@ public final class AdmissionControl {
     AdmissionControl(ClusterView cluster, RequestMeter meter, List<EventExecutor> loops) {
         this.cluster = cluster;
         this.meter = meter;
-        this.shares = new FairShares(loops.size(), System.nanoTime());
+        this.shares = new FairShares(loops.size(), cluster::reportSlowRequest, System.nanoTime());
         this.delay =
                 new LoopDelay(
                         loops,
                         this::needsTicks,
                         delayNanos -> decide(nowNanos -> shares.tick(delayNanos, nowNanos)));
+        cluster.setSlowRequestListener(this::onSlowRequest);
+    }
+
+    private void onSlowRequest(SlowRequest request) {
+        synchronized (shares) {
+            shares.onSlowRequest(request, nanoClock.getAsLong());
+        }
     }
 
     /** Replaces the clock that measures waits. For tests. */
@@ -137,15 +145,23 @@ public final class AdmissionControl {
     }
 
     /**
-     * Admits a batch before its body is parsed, so that rejecting it costs little. Its buckets are
-     * unknown, so all such batches of a caller share one queue.
+     * Admits a batch before its body is parsed, so that rejecting it costs little. It waits in the
+     * queue of its first bucket.
      *
      * @param body see {@link #admit}
      */
     public void admitUnparsed(
-            HttpExchange exchange, long timeoutNanos, BodyReader body, long bytes, Runnable parse) {
-        exchange.telemetry().addWork(Work.ofBytes(bytes));
-        admitUnlessAbandoned(turnOf(exchange, timeoutNanos, body, _ -> parse.run()), "", Lane.BULK);
+            HttpExchange exchange,
+            long timeoutNanos,
+            BodyReader body,
+            byte[] json,
+            Runnable parse) {
+        exchange.telemetry().addWork(Work.ofBytes(json.length));
+        exchange.telemetry().setBucketOf(json);
+        admitUnlessAbandoned(
+                turnOf(exchange, timeoutNanos, body, _ -> parse.run()),
+                exchange.telemetry().bucket(),
+                Lane.BULK);
     }
 
     /** Admits a group of a batch's requests. The caller must end the turn if it starts. */

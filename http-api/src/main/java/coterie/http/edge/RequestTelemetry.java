@@ -74,6 +74,7 @@ public final class RequestTelemetry {
     private @Nullable RequestTrace trace;
     private @Nullable RequestExplanation explanation;
     private List<Use> uses = List.of();
+    private @Nullable String namedBucket;
     private long responseBytes;
     private long addedWork;
     private int siblingCount;
@@ -123,6 +124,11 @@ public final class RequestTelemetry {
         uses = all;
     }
 
+    /** Lets the request wait in the queue of the first bucket or table that its body names. */
+    public void setBucketOf(byte[] unparsedJson) {
+        namedBucket = FirstBucket.of(unparsedJson);
+    }
+
     public void setSiblingCount(int count) {
         siblingCount = count;
     }
@@ -157,7 +163,7 @@ public final class RequestTelemetry {
 
     /** The first bucket that the request uses, or an empty name. */
     String bucket() {
-        return uses.isEmpty() ? "" : uses.getFirst().bucket();
+        return namedBucket != null ? namedBucket : uses.isEmpty() ? "" : uses.getFirst().bucket();
     }
 
     Lane lane() {

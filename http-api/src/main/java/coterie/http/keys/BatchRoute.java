@@ -78,7 +78,7 @@ public record BatchRoute(
                     if (bytes.length < Offload.MIN_BYTES) {
                         parse.run();
                     } else {
-                        admission.admitUnparsed(exchange, timeoutNanos, body, bytes.length, parse);
+                        admission.admitUnparsed(exchange, timeoutNanos, body, bytes, parse);
                     }
                 });
     }

@@ -1,9 +1,11 @@
 package coterie.node.admission;
 
+import coterie.cluster.status.SlowRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,8 +71,9 @@ public final class FairShares {
             long waitedMicros,
             long shed) {}
 
-    private final Share root = new Share(null);
+    private final Share root = new Share("", null);
     private final Window window;
+    private final SlowRequests slowRequests;
     private long reserveUsed;
 
     /** The weight of the stalled callers, which leaves the others their room. */
@@ -83,8 +86,10 @@ public final class FairShares {
 
     /**
      * @param loops how many event loops serve requests
+     * @param members passes a request to {@link #onSlowRequest} of the other members
      */
-    public FairShares(int loops, long nowNanos) {
+    public FairShares(int loops, Consumer<SlowRequest> members, long nowNanos) {
+        this.slowRequests = new SlowRequests(members, nowNanos);
         this.window = new Window(loops, nowNanos);
         this.tickedNanos = nowNanos;
         this.stallCheckNanos = nowNanos;
@@ -122,11 +127,9 @@ public final class FairShares {
         ticket.arrivedNanos = nowNanos;
         long work = estimate(ticket);
         boolean isSmall = bucketShare.waitingCount == 0 && work <= LIGHT_WORK;
-        ticket.isLight =
-                isSmall
-                        && bucketShare.running < LIGHT_WORK
-                        && root.running - bucketShare.running > LIGHT_WORK;
-        if (ticket.isLight) {
+        ticket.isLight = isSmall && bucketShare.running < LIGHT_WORK;
+        ticket.hasRivals = root.running - bucketShare.running > LIGHT_WORK;
+        if (ticket.isLight && ticket.hasRivals) {
             window.onLightRequest(nowNanos);
         }
         if (root.waitingCount == 0 && hasRoom(callerShare)) {
@@ -194,17 +197,36 @@ public final class FairShares {
         Share lane = laneOf(ticket);
         long startedNanos = ticket.arrivedNanos + ticket.waitedNanos;
         long nanos = nowNanos - startedNanos;
-        if (!ticket.isLight) {
-            window.onEnded(startedNanos, nowNanos);
-        } else {
-            boolean isDelayed = isTypical && (nanos - LIGHT_SLACK_NANOS) / 2 > lane.usualNanos;
+        boolean isDelayed = isTypical && (nanos - LIGHT_SLACK_NANOS) / 2 > lane.usualNanos;
+        if (ticket.isLight && ticket.hasRivals) {
             window.onLightRequestEnded(isDelayed, startedNanos, nowNanos);
+        } else {
+            window.onEnded(startedNanos, nowNanos);
+        }
+        if (ticket.isLight && isTypical && nanos > LIGHT_SLACK_NANOS) {
+            slowRequests.add(callerOf(ticket), bucketOf(ticket), nanos, isDelayed, nowNanos);
         }
         if (isTypical) {
             lane.usualNanos =
                     nanos < lane.usualNanos
                             ? nanos
                             : lane.usualNanos + (nanos - lane.usualNanos) / 256;
+        }
+    }
+
+    /**
+     * Makes room on the replicas for a light caller at another member, unless that caller is busy
+     * with the same bucket here.
+     */
+    public void onSlowRequest(SlowRequest request, long nowNanos) {
+        Share caller = root.parts.get(request.caller());
+        Share bucket = caller == null ? null : caller.parts.get(request.bucket());
+        long own = bucket == null ? 0 : bucket.running;
+        if (own < LIGHT_WORK && root.running - own > LIGHT_WORK) {
+            window.onLightRequest(nowNanos);
+            if (request.isDelayed()) {
+                window.onLightRequestEnded(true, nowNanos - request.nanos(), nowNanos);
+            }
         }
     }
 

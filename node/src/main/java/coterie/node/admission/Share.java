@@ -23,6 +23,7 @@ final class Share {
 
     private static final long MAX_LEAD = 8_192 * Work.REQUEST;
 
+    final Object name;
     final @Nullable Share parent;
     final Map<Object, Share> parts = new HashMap<>(2);
 
@@ -66,15 +67,16 @@ final class Share {
 
     private long nextSequence;
 
-    Share(@Nullable Share parent) {
+    Share(Object name, @Nullable Share parent) {
+        this.name = name;
         this.parent = parent;
     }
 
-    Share part(Object name) {
-        Share part = parts.get(name);
+    Share part(Object partName) {
+        Share part = parts.get(partName);
         if (part == null) {
-            part = new Share(this);
-            parts.put(name, part);
+            part = new Share(partName, this);
+            parts.put(partName, part);
         }
         part.wasUsed = true;
         return part;

@@ -32,8 +32,11 @@ public class Ticket {
     boolean mayWaitForChange;
     boolean hasBeenReleased;
 
-    /** Whether its bucket had almost nothing in flight, while others had more. */
+    /** Whether it is small, and its bucket had almost nothing in flight. */
     boolean isLight;
+
+    /** Whether other buckets had more in flight at this node. */
+    boolean hasRivals;
 
     /**
      * @param count how many requests it stands for

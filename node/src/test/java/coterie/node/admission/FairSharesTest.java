@@ -8,7 +8,7 @@ class FairSharesTest {
 
     @Test
     void callerThatNamesEverNewBucketsCannotFillTheHeap() {
-        FairShares shares = new FairShares(2, 0);
+        FairShares shares = new FairShares(2, _ -> {}, 0);
         for (int i = 0; i < 10 * FairShares.MAX_NEW_BUCKETS; i++) {
             Ticket ticket = new Ticket(1, Work.REQUEST, 1, false);
             shares.admit(ticket, "caller", "b" + i, Lane.READ, 1, 0);

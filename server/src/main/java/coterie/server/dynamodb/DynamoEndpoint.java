@@ -147,6 +147,7 @@ public final class DynamoEndpoint implements RpcApi {
                                     exchange.telemetry()::auditStart,
                                     new UseCollector(uses, meter));
                     exchange.telemetry().setUse(useIfShed(exchange.telemetry().operation()));
+                    exchange.telemetry().setBucketOf(json);
                     admission.admit(
                             exchange,
                             ADMISSION_TIMEOUT_NANOS,
@@ -166,7 +167,7 @@ public final class DynamoEndpoint implements RpcApi {
         }
     }
 
-    /** The body is parsed only after admission, so a shed request has no table. */
+    /** The body is parsed only after admission, so a shed request counts for no table. */
     private static @Nullable Use useIfShed(ApiOperation operation) {
         return switch (operation) {
             case DYNAMODB_READ -> Use.of(Space.TABLE, "", Kind.READ);

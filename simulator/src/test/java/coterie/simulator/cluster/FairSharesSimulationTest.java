@@ -79,6 +79,24 @@ class FairSharesSimulationTest {
         }
     }
 
+    /** The times are simulated. They count the work that is ahead of a request at the replica. */
+    @Test
+    void floodMakesRoomForAQuietCallerAtAnotherCoordinator() {
+        for (long seed : SEEDS) {
+            SplittableRandom random = new SplittableRandom(seed);
+            SharedNode node = new SharedNode(random);
+            Client busy = new Client("busy", "b", WORKS.get(random.nextInt(2)), MILLIS);
+            node.connect(busy, 3_000, 0);
+            Client quiet = new Client("quiet", "q", Work.REQUEST, MILLIS).atOtherCoordinator();
+            node.connect(quiet, 2, 100 * MILLIS);
+
+            long capacity = node.count(DURATION_NANOS);
+
+            assertThat(quiet.latencyNanos.getAverage()).as("seed %d", seed).isLessThan(15 * MILLIS);
+            assertThat(busy.completedWork).as("seed %d", seed).isGreaterThan(capacity * 8 / 10);
+        }
+    }
+
     @Test
     void oneCallerGetsEverythingEvenFromDistantReplicas() {
         for (int work : WORKS) {

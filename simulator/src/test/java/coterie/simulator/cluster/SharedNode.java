@@ -8,12 +8,14 @@ import coterie.simulator.check.TraceHash;
 import coterie.simulator.check.TracedScheduler;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Queue;
 import java.util.SplittableRandom;
 
 /**
- * Runs {@link FairShares} in front of one processor that serves in the order of arrival, and counts
- * the work that each client gets done. The shares learn the cost of a request only when it ends.
+ * Runs the {@link FairShares} of two coordinators in front of one processor that serves in the
+ * order of arrival, and counts the work that each client gets done. The shares learn the cost of a
+ * request only when it ends.
  */
 final class SharedNode {
 
@@ -31,6 +33,8 @@ final class SharedNode {
         private final String bucket;
         private final long meanWork;
         private final long replicaNanos;
+        private int coordinator;
+        final LongSummaryStatistics latencyNanos = new LongSummaryStatistics();
         long completedWork;
         long shed;
         long longestWaitNanos;
@@ -45,6 +49,11 @@ final class SharedNode {
             this.replicaNanos = replicaNanos;
         }
 
+        Client atOtherCoordinator() {
+            coordinator = 1;
+            return this;
+        }
+
         @Override
         public String toString() {
             return "%s/%s: %s of %s each".formatted(caller, bucket, completedWork, meanWork);
@@ -55,6 +64,7 @@ final class SharedNode {
         private final Client client;
         private final long pauseNanos;
         private final long work;
+        private final long sentNanos = scheduler.now();
         private long workLeft;
 
         Request(Client client, long pauseNanos) {
@@ -67,7 +77,8 @@ final class SharedNode {
     }
 
     private final TracedScheduler scheduler = new TracedScheduler(new TraceHash((_, _, _) -> {}));
-    private final FairShares shares = new FairShares(2, scheduler.now());
+    private final List<FairShares> coordinators =
+            List.of(sharesReportingTo(1), sharesReportingTo(0));
     private final Queue<Request> runnable = new ArrayDeque<>();
     private final SplittableRandom random;
     private boolean isCounting;
@@ -75,6 +86,16 @@ final class SharedNode {
     SharedNode(SplittableRandom random) {
         this.random = random;
         tick();
+    }
+
+    private FairShares sharesReportingTo(int other) {
+        return new FairShares(
+                2,
+                slow ->
+                        after(
+                                Scenario.MILLIS,
+                                () -> coordinators.get(other).onSlowRequest(slow, scheduler.now())),
+                scheduler.now());
     }
 
     /** Each connection repeats its request after the pause, or after a second if it was shed. */
@@ -95,6 +116,7 @@ final class SharedNode {
     private void send(Client client, long pauseNanos) {
         Request request = new Request(client, pauseNanos);
         long now = scheduler.now();
+        FairShares shares = coordinators.get(client.coordinator);
         if (shares.admit(request, client.caller, client.bucket, Lane.READ, Long.MAX_VALUE, now)
                 == Ticket.State.WAITING) {
             proceed(shares.startWaiting(now));
@@ -140,14 +162,19 @@ final class SharedNode {
     }
 
     private void end(Request request) {
-        request.client.completedWork += isCounting ? request.work : 0;
-        proceed(shares.end(request, request.work, scheduler.now()));
+        Client client = request.client;
+        if (isCounting) {
+            client.completedWork += request.work;
+            client.latencyNanos.accept(scheduler.now() - request.sentNanos);
+        }
+        proceed(coordinators.get(client.coordinator).end(request, request.work, scheduler.now()));
         after(request.pauseNanos, () -> send(request.client, request.pauseNanos));
     }
 
     private void tick() {
         long queued = runnable.stream().mapToLong(each -> Math.min(STEP, each.workLeft)).sum();
-        proceed(shares.tick(queued * NANOS_PER_UNIT, scheduler.now()));
+        coordinators.forEach(
+                shares -> proceed(shares.tick(queued * NANOS_PER_UNIT, scheduler.now())));
         after(FairShares.TICK_NANOS, this::tick);
     }
 
