@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The log must outlast the loss of all standbys and one other voter. Further standbys therefore
  * vote only in place of failed members.
  */
-final class VoterSelector {
+public final class VoterSelector {
 
     /** How long a voter may be unreachable before it is replaced, if a replacement is available. */
     static final long MAX_UNREACHABLE_NANOS = 30_000_000_000L;
 
     /** This node's view of the members. */
-    interface MemberHealth {
+    public interface MemberHealth {
 
         /**
          * Whether the member has been unreachable for longer than {@link #MAX_UNREACHABLE_NANOS}.
@@ -68,7 +68,7 @@ final class VoterSelector {
      * @param maxVoters the configured number of voters, which is odd
      * @param isStepDue whether the next step of a ring change waits for nothing but the voters
      */
-    static @Nullable Voters selectIfChanged(
+    public static @Nullable Voters selectIfChanged(
             Membership membership,
             Voters currentVoters,
             int maxVoters,

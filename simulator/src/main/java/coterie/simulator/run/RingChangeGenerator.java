@@ -3,7 +3,9 @@ package coterie.simulator.run;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.membership.VoterSelector;
 import coterie.cluster.metadata.Command;
+import coterie.consensus.Voters;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -210,6 +212,7 @@ final class RingChangeGenerator {
         if (!cluster.metadataChecker().isBootstrapped()
                 || !wouldBeAccepted(membership, change)
                 || !cluster.hasMajorityWithout(withoutVotes)
+                || (withoutVotes.size() > 1 && isVoterAboutToMove(membership))
                 || !victims.stream()
                         .allMatch(victim ->
                                 wipes.isLossTolerable(victim, allDisks(victim), victims))) {
@@ -217,6 +220,33 @@ final class RingChangeGenerator {
         }
         victims.forEach(Machine::declareDead);
         return new PlannedChange(change, null, true);
+    }
+
+    /**
+     * The leader notices a death only later, and may give the victim a seat until then. Two deaths
+     * could then end the majority, which the guarantees do not cover.
+     */
+    private boolean isVoterAboutToMove(Membership membership) {
+        Voters voters = cluster.metadataChecker().voters();
+        VoterSelector.MemberHealth allWork =
+                new VoterSelector.MemberHealth() {
+                    @Override
+                    public boolean isLongUnreachable(NodeId member) {
+                        return false;
+                    }
+
+                    @Override
+                    public boolean isReachable(NodeId member) {
+                        return true;
+                    }
+
+                    @Override
+                    public long incarnationOf(NodeId member) {
+                        return voters.incarnations().getOrDefault(member, 1L);
+                    }
+                };
+        int maxVoters = Math.max(3, cluster.scenario().churn().maxVoters());
+        return VoterSelector.selectIfChanged(membership, voters, maxVoters, allWork, true) != null;
     }
 
     /** Two members leave, are removed or are reshaped together. */
