@@ -364,8 +364,7 @@ public final class ReplicaTrust {
                     new PendingRepairChange.AcknowledgeLostWrites(comparisons), onComparisonsDue);
         }
         for (PendingRepair row : engine.pendingRepairs().keySet()) {
-            if (row.reason() == POSSIBLE_DATA_LOSS
-                    && !placement.isReplica(row.partition(), row.peer())) {
+            if (row.reason() == POSSIBLE_DATA_LOSS && !isSharedWith(row.partition(), row.peer())) {
                 toReschedule.add(row.partition());
             } else if (row.reason() == LOSS_MARKER && !partitions.contains(row.partition())) {
                 table.clear(row);
@@ -390,9 +389,7 @@ public final class ReplicaTrust {
                     if (epoch.equals(rings.epoch())) {
                         toReschedule.remove(partition);
                         uncomparedPeers(partition).stream()
-                                .filter(peer ->
-                                        !placement.isReplica(partition, self)
-                                                || !placement.isReplica(partition, peer))
+                                .filter(peer -> !isSharedWith(partition, peer))
                                 .forEach(peer ->
                                         onRepaired(
                                                 new PendingRepair(
@@ -400,6 +397,11 @@ public final class ReplicaTrust {
                                                 engine.lastCommitNumber()));
                     }
                 });
+    }
+
+    /** A row may become durable only after a ring change has ended that for either node. */
+    private boolean isSharedWith(PartitionId partition, NodeId peer) {
+        return placement.isReplica(partition, self) && placement.isReplica(partition, peer);
     }
 
     private RangeLosses losses() {

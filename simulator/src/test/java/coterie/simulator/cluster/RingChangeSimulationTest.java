@@ -57,6 +57,15 @@ class RingChangeSimulationTest {
         }
     }
 
+    /** The standby restarts, and records its comparisons only after the cancellation. */
+    @Test
+    @Tag("ci")
+    void standbyKeepsNoComparisonsFromACancelledChange() {
+        Scenario scenario = Scenario.withRingChanges(163, CHANGES, PlantedFault.NONE);
+
+        assertThat(Simulation.run(scenario).violations()).isEmpty();
+    }
+
     @Test
     @Tag("long")
     @Tag("ring-changes")
