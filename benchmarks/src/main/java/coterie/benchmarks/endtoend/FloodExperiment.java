@@ -32,7 +32,10 @@ final class FloodExperiment {
     private static final int QUIET_KEYS = 50;
     private static final byte[] VALUE = "v".repeat(100).getBytes(UTF_8);
     private static final int BATCH_KEYS = 1_000;
-    private static final int BATCHES = 20;
+
+    /** More than can run at once, because concurrent overwrites of a key are another workload. */
+    private static final int BATCHES = 200;
+
     private static final int WRITE_SENDERS = 3_000;
 
     /**
@@ -144,27 +147,33 @@ final class FloodExperiment {
             throws InterruptedException {
         for (Load load : loads) {
             testbed.progress().println(store + ": " + load.name());
-            double overloaded;
-            try (Flood flood = new Flood(load.senders(), load.send())) {
+            try (var _ = new Flood(load.senders(), load.send())) {
                 Thread.sleep(testbed.size().jitWarmup());
                 measureQuiet(store + ", beside " + load.name(), quiet);
-                // The nodes remember the quiet caller for a moment.
-                Thread.sleep(duration.dividedBy(4));
-                overloaded = flood.measureRate(duration);
             }
-            try (Flood flood = new Flood(load.fewSenders(), load.send())) {
-                notes.add(
-                        format(
-                                "%s, %s alone: %,.1f a second with %,d in flight, and %,.1f with %,d",
-                                store,
-                                load.name(),
-                                overloaded,
-                                load.senders(),
-                                flood.measureRate(duration),
-                                load.fewSenders()));
-            }
+            // The rates rise while the nodes compile their code, so this order favours neither.
+            double few = rateAlone(load, load.fewSenders());
+            double overloaded = rateAlone(load, load.senders());
+            few = (few + rateAlone(load, load.fewSenders())) / 2;
+            notes.add(
+                    format(
+                            "%s, %s alone: %,.1f a second with %,d in flight, and %,.1f with %,d",
+                            store,
+                            load.name(),
+                            overloaded,
+                            load.senders(),
+                            few,
+                            load.fewSenders()));
         }
         measureQuiet(store + ", idle", quiet);
+    }
+
+    private double rateAlone(Load load, int senders) throws InterruptedException {
+        try (Flood flood = new Flood(senders, load.send())) {
+            // The queues must fill, and the nodes remember the quiet caller for a moment.
+            Thread.sleep(duration.dividedBy(4));
+            return flood.measureRate(senders == load.senders() ? duration : duration.dividedBy(2));
+        }
     }
 
     private void measureQuiet(String name, StoreDriver quiet) throws InterruptedException {

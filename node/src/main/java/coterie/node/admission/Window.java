@@ -41,6 +41,10 @@ final class Window {
     private boolean isBusy;
     private long sharedNanos;
     private long shrunkNanos;
+    private long busyNanos;
+
+    /** When a light request was last delayed while the event loops were busy. */
+    private long crowdedNanos;
 
     /** A round lasts from a change of the size until a request that began after it has ended. */
     private long roundStartNanos;
@@ -61,6 +65,8 @@ final class Window {
         this.size = min;
         this.sharedNanos = nowNanos - MEMORY_NANOS;
         this.shrunkNanos = nowNanos - MEMORY_NANOS;
+        this.busyNanos = nowNanos - MEMORY_NANOS;
+        this.crowdedNanos = nowNanos - MEMORY_NANOS;
         this.roundStartNanos = nowNanos;
         this.fastEndNanos = nowNanos;
         this.timelyEndNanos = nowNanos;
@@ -97,6 +103,7 @@ final class Window {
             timelyEndNanos = nowNanos;
         } else if (startedNanos - shrunkNanos > 0 && startedNanos - timelyEndNanos > 0) {
             shrinkTo(Math.max(sharedMin, size / 2), nowNanos);
+            crowdedNanos = nowNanos - busyNanos < MEMORY_NANOS ? nowNanos : crowdedNanos;
         }
     }
 
@@ -116,6 +123,7 @@ final class Window {
     void adjust(long delayNanos, boolean hasWaiting, long nowNanos) {
         boolean isShared = nowNanos - sharedNanos < MEMORY_NANOS;
         isBusy = delayNanos > SHARED_DELAY_NANOS / 2;
+        busyNanos = isBusy ? nowNanos : busyNanos;
         long floor = isShared ? Math.min(min, size) : min;
         long roundNanos = nowNanos - roundStartNanos;
         if (delayNanos > (isShared ? SHARED_DELAY_NANOS : UNSHARED_DELAY_NANOS)
@@ -124,11 +132,19 @@ final class Window {
         } else if (!hasWaiting) {
             size = Math.max(floor, size > 4 * peakUse ? size - size / 64 : size);
         } else if (hasRoundEnded || roundNanos > Math.max(SILENT_ROUND_NANOS, 2 * latencyNanos)) {
-            size = Math.min(max, size + (nowNanos - shrunkNanos < MEMORY_NANOS ? size / 4 : size));
+            size = Math.min(max, size + growth(nowNanos));
             beginRound(nowNanos);
         }
         hasNewLatency = false;
         peakUse = 0;
+    }
+
+    /** Light requests are rare, so a faster growth would undo their evidence before the next. */
+    private long growth(long nowNanos) {
+        if (nowNanos - crowdedNanos < MEMORY_NANOS) {
+            return size / 64;
+        }
+        return nowNanos - shrunkNanos < MEMORY_NANOS ? size / 4 : size;
     }
 
     /** Called when requests begin to wait, so that the idle time before counts for no round. */
