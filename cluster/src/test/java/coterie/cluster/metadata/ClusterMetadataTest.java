@@ -240,6 +240,7 @@ class ClusterMetadataTest {
                                 switch (drawn) {
                                     case Command.Begin begin when begin.address() != null ->
                                             new Command.Postpone(begin);
+                                    case Command.SetMember set -> new Command.Postpone(set);
                                     case Command.Advance _, Command.Dropped _, Command.Identify _ ->
                                             new Command.Advance(epoch);
                                     case Command.SetDisk _ -> new Command.StepBack(epoch);

@@ -31,6 +31,7 @@ import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -184,6 +185,24 @@ class RenderedMapCacheTest {
         Siblings view = cache.clientView(KEY, mapOf(100));
 
         assertThat(cache.clientView(KEY, mapOf(100))).isSameAs(view);
+    }
+
+    @Test
+    void concurrentReadersOfAChangedMapShareOneRendering() {
+        RenderedMapCache large = new RenderedMapCache(new Quota("bytes", 16 << 20));
+        for (int entries = 5_000; entries < 5_010; entries++) {
+            Siblings map = mapOf(entries);
+            List<CompletableFuture<Siblings>> readers =
+                    IntStream.range(0, 4)
+                            .mapToObj(_ ->
+                                    CompletableFuture.supplyAsync(
+                                            () -> large.clientView(KEY, map),
+                                            Thread.ofPlatform()::start))
+                            .toList();
+
+            Siblings first = readers.getFirst().join();
+            readers.forEach(reader -> assertThat(reader.join()).isSameAs(first));
+        }
     }
 
     @Test
