@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.protocol.Json;
 import coterie.ring.Key;
 import java.io.IOException;
+import java.util.regex.Pattern;
 
 /**
  * Finds the first bucket or table that a JSON body names. A body is parsed only after admission,
@@ -14,6 +15,8 @@ final class FirstBucket {
 
     /** Bounds the time on the event loop. */
     private static final int MAX_BYTES = 16 << 10;
+
+    private static final Pattern TABLE_NAME = Pattern.compile("[\\w.-]{3,255}");
 
     private FirstBucket() {}
 
@@ -40,6 +43,6 @@ final class FirstBucket {
     }
 
     private static boolean isValid(String name) {
-        return Key.isClientBucket(name) || name.matches("[\\w.-]{3,255}");
+        return Key.isClientBucket(name) || TABLE_NAME.matcher(name).matches();
     }
 }
