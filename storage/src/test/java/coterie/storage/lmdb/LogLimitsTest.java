@@ -118,7 +118,8 @@ final class LogLimitsTest {
             store.shard.threads().runOnCommitThread(() -> Await.latch(flushLatch));
             long targetBytes =
                     minBytesBeforeWritesBlock(settings.memtableBytes()) - 3 * VALUE_BYTES;
-            while (EngineInternals.unflushedBytes(store.engine) < targetBytes) {
+            // The engine's own count is valid only on the writer, which may be freezing a memtable.
+            while (acknowledged.size() * (VALUE_BYTES + 1_000L) < targetBytes) {
                 String name = "k" + acknowledged.size();
                 assertThat(store.update(LmdbTestStore.key(name), LmdbTestStore.put(VALUE_BYTES)))
                         .isInstanceOf(UpdateOutcome.Durable.class);
