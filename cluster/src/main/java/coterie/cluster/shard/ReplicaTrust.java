@@ -399,7 +399,7 @@ public final class ReplicaTrust {
                 });
     }
 
-    /** A row may become durable only after a ring change has ended that for either node. */
+    /** Either node may have ceased to be a replica while the row was being saved. */
     private boolean isSharedWith(PartitionId partition, NodeId peer) {
         return placement.isReplica(partition, self) && placement.isReplica(partition, peer);
     }

@@ -6,6 +6,7 @@ import coterie.http.protocol.Json;
 import coterie.ring.Key;
 import java.io.IOException;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the first bucket or table that a JSON body names. A body is parsed only after admission,
@@ -25,13 +26,7 @@ final class FirstBucket {
         try (JsonParser json =
                 Json.FACTORY.createParser(body, 0, Math.min(body.length, MAX_BYTES))) {
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
-                String name =
-                        switch (token == JsonToken.FIELD_NAME ? json.currentName() : "") {
-                            case "bucket", "TableName" -> json.nextTextValue();
-                            case "RequestItems" ->
-                                    json.nextToken().isStructStart() ? json.nextFieldName() : null;
-                            default -> null;
-                        };
+                String name = token == JsonToken.FIELD_NAME ? nameIn(json) : null;
                 if (name != null) {
                     return isValid(name) ? name : "";
                 }
@@ -40,6 +35,21 @@ final class FirstBucket {
             // The body is malformed or was cut off here. The real parser will judge it.
         }
         return "";
+    }
+
+    /** Enters only the fields that hold requests, because a user's value may have any field. */
+    private static @Nullable String nameIn(JsonParser json) throws IOException {
+        return switch (json.currentName()) {
+            case "bucket", "TableName" -> json.nextTextValue();
+            case "RequestItems" -> json.nextToken().isStructStart() ? json.nextFieldName() : null;
+            case "requests", "TransactItems", "Get", "Put", "Update", "Delete", "ConditionCheck" ->
+                    null;
+            default -> {
+                json.nextToken();
+                json.skipChildren();
+                yield null;
+            }
+        };
     }
 
     private static boolean isValid(String name) {

@@ -19,6 +19,7 @@ class FirstBucketTest {
                     {"Item":{"TableName":{"S":"x"},"bucket":{"N":"1"}},"TableName":"T.1"} | T.1
                     {"RequestItems":{"Orders":[]}}                                   | Orders
                     {"TransactItems":[{"Put":{"TableName":"Orders"}}]}               | Orders
+                    {"requests":[{"json":{"bucket":"a-value"},"bucket":"a"}]}        | a
                     {"bucket":"<b>"}                                                 | ''
                     {"RequestItems":                                                 | ''
                     not JSON                                                         | ''
