@@ -7,6 +7,7 @@ import coterie.cluster.api.PartialRead;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.TransactionOutcome;
 import coterie.cluster.api.WriteOutcome;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.register.Count;
 import coterie.cluster.register.Increment;
 import coterie.cluster.register.Version;
@@ -54,6 +55,17 @@ class IncrementRoutesTest {
         assertThat(second.header("Content-Type")).isEqualTo("application/json");
         assertThat(second.header("Coterie-Expires")).startsWith("2099-01-01T");
         assertThat(second.header("ETag")).isEqualTo(api.request("GET", PATH).header("ETag"));
+    }
+
+    @Test
+    void incrementWaitsForTheUpgradeToBeFinal() {
+        api.store.startAt(ClusterVersion.PREVIOUS);
+
+        for (RawClient.Response response :
+                List.of(post("{'increment':1}"), transact("'increment':1"))) {
+            assertThat(response.status()).isEqualTo(400);
+            assertThat(response.text()).contains("finalize the upgrade");
+        }
     }
 
     @Test

@@ -9,6 +9,7 @@ import static coterie.features.strong.StrongScriptedCluster.send;
 import static coterie.features.strong.StrongScriptedCluster.sendAndWait;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.Failure;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.StrongRequest.Change;
 import coterie.cluster.api.TransactionOutcome;
@@ -133,6 +134,18 @@ class IncrementTest {
                 .map(change -> sendAndWait(cluster, "n2", "k", change))
                 .containsOnly(StrongOutcome.IdInUse.ID_IN_USE);
         assertThat(read(cluster, "n3", "k")).isEqualTo("Absent");
+    }
+
+    @Test
+    void incrementThatFullDisksRejectIsNotCounted() {
+        sendAndWait(cluster, "n1", "k", add(1, 9, "a"));
+        List.of("n1", "n2", "n3", "n4").forEach(node -> cluster.disk(node).fill(false));
+        cluster.advanceMillis(100);
+
+        for (String id : new String[] {null, "b"}) {
+            assertThat(sendAndWait(cluster, "n2", "k", add(1, 9, id))).isInstanceOf(Failure.class);
+        }
+        assertThat(read(cluster, "n3", "k")).isEqualTo("1");
     }
 
     @Test

@@ -11,8 +11,10 @@ import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.StrongRequest;
 import coterie.cluster.api.WriteOptions;
 import coterie.cluster.environment.Event;
+import coterie.cluster.environment.RetentionClock;
 import coterie.cluster.message.RegisterRequest;
 import coterie.cluster.register.Condition;
+import coterie.cluster.register.Increment;
 import coterie.cluster.shard.ExpiryLoop;
 import coterie.cluster.status.ReclaimKind;
 import coterie.node.Node;
@@ -167,6 +169,42 @@ class ReclaimRateTest {
 
         assertThat(drainRate(() -> cluster.count(Event.REGISTER_EXPIRED), BACKLOG_KEYS))
                 .isGreaterThanOrEqualTo(KEYS_PER_SECOND);
+    }
+
+    /** Even a rejected increment leaves a receipt, and all receipts are in the key's partition. */
+    @Tag("ci")
+    @Test
+    void shardPurgesFiveThousandReceiptsOfOneCounterASecond() {
+        Key key = StrongScriptedCluster.key("counter");
+        long rowsWithoutReceipts = rows(ShardTable.REGISTERS) + 1;
+        for (int i = 1; i <= BACKLOG_KEYS; i++) {
+            StrongRequest.Change increment =
+                    new StrongRequest.Change(
+                            Condition.Always.ALWAYS,
+                            Increment.ZERO,
+                            "id" + i,
+                            "",
+                            new Increment(1, 0, 100));
+            cluster.node("n1")
+                    .strongKeys()
+                    .execute(new StrongRequest(key, increment, null, TIMEOUT_NANOS), then());
+            if (i % 500 == 0) {
+                cluster.advanceMillis(2_000);
+            }
+        }
+        cluster.clearSentMessages();
+        cluster.advanceMillis(RetentionClock.RETENTION_MILLIS + 2_000);
+
+        int receipts = (int) (rows(ShardTable.REGISTERS) - rowsWithoutReceipts);
+        assertThat(failures).isEmpty();
+        assertThat(receipts).as("archived").isGreaterThan(BACKLOG_KEYS * 9 / 10);
+
+        startRound("n1");
+
+        assertThat(drainRate(() -> cluster.count(Event.STRONG_TOMBSTONE_PURGED), receipts))
+                .isGreaterThanOrEqualTo(KEYS_PER_SECOND);
+        cluster.advanceMillis(1_000);
+        assertThat(rows(ShardTable.REGISTERS)).isEqualTo(rowsWithoutReceipts);
     }
 
     @Test
