@@ -31,24 +31,25 @@ jobs:
     # .ci/run installs Debian's packages as root. Tests kill processes, which init reaps, and Chromium needs /dev/shm.
     # The tests of a full disk mount a tmpfs, which Docker's default capabilities and AppArmor profile forbid.
     container:
+      # Debian 12 has the oldest Python that the client supports, and the versions of black and mypy that check it.
       image: buildpack-deps:bookworm
       options: --init --shm-size=1g --cap-add=SYS_ADMIN --security-opt=apparmor=unconfined
     env:
       LANG: C.UTF-8
       ARGUMENTS: ${{ matrix.arguments }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           # The long tests take released versions from the history.
           fetch-depth: 0
       # The checkout belongs to the runner's user, and tests run Git as root.
       - run: git config --system --add safe.directory '*'
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       # .ci/run installs SeaweedFS with it.
@@ -68,7 +69,7 @@ jobs:
             "git checkout $GITHUB_SHA && .ci/run $ARGUMENTS"
           # What a long part has recorded, to be committed.
           git --no-pager diff .ci/long-results.txt
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: test reports ${{ matrix.arguments }} (attempt ${{ github.run_attempt }})

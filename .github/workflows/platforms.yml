@@ -19,14 +19,14 @@ jobs:
       fail-fast: false
       matrix:
         # Both are ARM64.
-        system: [macos-15, ubuntu-24.04-arm]
+        system: [macos-26, ubuntu-26.04-arm]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -52,15 +52,15 @@ jobs:
 
   # The runner has its own Docker and systemd, and reaches the registry of the real base images.
   hosts:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           # The newest release is built from the history.
           fetch-depth: 0
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
