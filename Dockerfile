@@ -1,5 +1,6 @@
 # docker build -t coterie .
 ARG BUILDER=maven:3.10-eclipse-temurin-25
+# The digest fixes the Java update, which must have the fix that SECURITY.md names.
 ARG BASE=eclipse-temurin:25.0.5.1_2-jre-noble@sha256:2ec98aa522c472deadfd2b7c5b39bca680e33ef522a53a72f10789bdf89a6bb5
 
 FROM $BUILDER AS build
