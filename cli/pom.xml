@@ -208,6 +208,12 @@
                 </dependency>
                 <dependency>
                     <groupId>io.coterie</groupId>
+                    <artifactId>coterie-features</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
                     <artifactId>coterie-http-api</artifactId>
                     <type>test-jar</type>
                     <scope>test</scope>

@@ -12,8 +12,11 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchCondition;
-import com.tngtech.archunit.lang.ConditionEvents;
-import com.tngtech.archunit.lang.SimpleConditionEvent;
+import coterie.cluster.message.Message;
+import coterie.cluster.message.NodeMessage;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.message.SharingDecoder.Shareable;
 import coterie.cluster.metadata.ClusterVersion;
 import java.util.EnumSet;
 import java.util.List;
@@ -184,7 +187,7 @@ class ModulesTest {
                 .check(productionClasses);
     }
 
-    /** The registers of strong keys are in the module cluster only because its messages are. */
+    /** The registers of strong keys are in the module cluster only because its API names them. */
     @Test
     void dynamoCoreAndMembershipDoNotDependOnRegisters() {
         noClasses()
@@ -349,44 +352,22 @@ class ModulesTest {
                 .check(allClasses);
     }
 
+    /** Only the three kinds of message are open. Within a protocol, a switch is exhaustive. */
     @Test
-    void messagesAreSealedInterfacesOfRecords() {
+    void messagesAreRecordsOfSealedFamilies() {
+        List<Class<?>> open =
+                List.of(PeerRequest.class, PeerReply.class, NodeMessage.class, Shareable.class);
         classes()
                 .that()
-                .resideInAPackage("coterie.cluster.message..")
-                .should(beSealedOrARecordOfASealedInterface())
+                .areAssignableTo(Message.class)
+                .should(
+                        ArchCondition.from(
+                                DescribedPredicate.<JavaClass>describe(
+                                        "be records or sealed interfaces",
+                                        type ->
+                                                type.isRecord()
+                                                        || type.reflect().isSealed()
+                                                        || open.contains(type.reflect()))))
                 .check(productionClasses);
-    }
-
-    /**
-     * An interface with implementations must be sealed. A class that implements an interface of its
-     * own package must be a record, an enum or anonymous.
-     */
-    private static ArchCondition<JavaClass> beSealedOrARecordOfASealedInterface() {
-        return new ArchCondition<>("be sealed interfaces or records that implement them") {
-            @Override
-            public void check(JavaClass item, ConditionEvents events) {
-                boolean implementedInterface =
-                        item.isInterface() && !item.getAllSubclasses().isEmpty();
-                boolean isMessage =
-                        item.getAllRawInterfaces().stream()
-                                .anyMatch(parent ->
-                                        parent.getPackageName().equals(item.getPackageName()));
-                boolean allowed =
-                        item.isInterface()
-                                ? !implementedInterface || item.reflect().isSealed()
-                                : !isMessage
-                                        || item.isRecord()
-                                        || item.isEnum()
-                                        || item.isAnonymousClass();
-                events.add(
-                        new SimpleConditionEvent(
-                                item,
-                                allowed,
-                                item.getName()
-                                        + (allowed ? " is" : " is not")
-                                        + " sealed or a record"));
-            }
-        };
     }
 }

@@ -9,10 +9,10 @@ import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.cluster.status.ReadCheckReport;
 import coterie.cluster.testkit.TestMetadata;
+import coterie.cluster.testkit.TestRings;
 import coterie.features.outage.Outage;
 import coterie.features.outage.SurvivedFailures;
 import coterie.http.ReadCheckCounts;
-import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Member;
 import coterie.ring.Ring;
 import coterie.ring.property.Gen;
@@ -53,7 +53,7 @@ class AdviceTest {
     }
 
     private static Outage cluster(int nodes) {
-        Ring ring = ScriptedCluster.ringOf(nodes, 8);
+        Ring ring = TestRings.ringOf(nodes, 8);
         return new Outage(
                 TestMetadata.of(ring), ring.members().stream().map(Member::id).toList(), true);
     }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.node.Node;
-import coterie.node.ShardFixture;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
 import coterie.storage.version.Content;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -78,7 +78,7 @@ class WriteSamplerTest {
     @Test
     void largeValueIsNotSampled() {
         write(2, WriteSampler.MAX_VALUE_BYTES + 1);
-        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).isEmpty();
+        assertThat(cluster.sentBy("n1", ReplicaRead.class)).isEmpty();
 
         write(2, WriteSampler.MAX_VALUE_BYTES);
         assertThat(sampler.samples()).hasSize(1);

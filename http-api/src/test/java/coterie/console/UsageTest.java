@@ -10,11 +10,11 @@ import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.Credential;
 import coterie.cluster.metadata.Grant;
 import coterie.cluster.testkit.TestMetadata;
+import coterie.cluster.testkit.TestRings;
 import coterie.console.UsageReport.Kind;
 import coterie.console.UsageReport.Label;
 import coterie.console.UsageReport.SampledKey;
 import coterie.console.UsageReport.Space;
-import coterie.node.testkit.ScriptedCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class UsageTest {
     private static final ClusterMetadata METADATA =
-            TestMetadata.of(ScriptedCluster.ringOf(3, 8))
+            TestMetadata.of(TestRings.ringOf(3, 8))
                     .apply(
                             new Command.SetBucket(
                                     "carts",

@@ -2,11 +2,11 @@ package coterie.node;
 
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.membership.log.ProposalResult;
-import coterie.cluster.message.PeerRequest.ReportRequest;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.ShardContext;
+import coterie.node.report.ReportRequest;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import java.util.List;

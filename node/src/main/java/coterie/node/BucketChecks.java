@@ -113,11 +113,12 @@ final class BucketChecks implements MemberReportService.CheckHandler {
     private void checkDelivered(Consumer<String> reply) {
         if (!hasRequiredComparisons) {
             hasRequiredComparisons = true;
-            shards.postToAll(shard -> shard.ordinaryLag().requireComparisonWithOtherRegions());
+            shards.postToAll(
+                    shard -> shard.ordinaryShard().lag().requireComparisonWithOtherRegions());
         }
         List<Boolean> results = new ArrayList<>();
         shards.visitInTurn(
-                shard -> results.add(shard.ordinaryLag().isKnownToBeZero()),
+                shard -> results.add(shard.ordinaryShard().lag().isKnownToBeZero()),
                 () -> reply.accept(results.contains(false) ? RETRY : YES));
     }
 

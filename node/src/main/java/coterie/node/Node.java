@@ -414,7 +414,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     /** Lets the shards fetch their new partitions, once all members have reached the epoch. */
     public void allowFetching(Epoch epoch) {
-        shards.postToAll(shard -> shard.transfers().allowFetching(epoch));
+        shards.postToAll(shard -> shard.ordinaryShard().transfers().allowFetching(epoch));
     }
 
     @Override

@@ -124,7 +124,7 @@ public final class NodeRepair {
     /** The progress of the latest round of anti-entropy repair. */
     public AntiEntropyStatus antiEntropyStatus() {
         return shards.stream()
-                .map(shard -> shard.antiEntropy().status())
+                .map(shard -> shard.ordinaryShard().antiEntropy().status())
                 .reduce(AntiEntropyStatus::plus)
                 .orElse(AntiEntropyStatus.NONE);
     }
@@ -138,7 +138,7 @@ public final class NodeRepair {
     public void peerStatuses(Consumer<List<PeerRepairStatus>> listener) {
         List<PeerRepairStatus> statuses = new ArrayList<>();
         shards.visitInTurn(
-                shard -> statuses.addAll(shard.antiEntropy().peerStatuses()),
+                shard -> statuses.addAll(shard.ordinaryShard().antiEntropy().peerStatuses()),
                 () -> listener.accept(List.copyOf(statuses)));
     }
 
@@ -150,7 +150,7 @@ public final class NodeRepair {
     private void startScrub(int shard, Runnable onStarted) {
         shards.get(shard)
                 .post(() -> {
-                    shards.get(shard).scrub().startUrgentPass();
+                    shards.get(shard).ordinaryShard().scrub().startUrgentPass();
                     if (shard + 1 == shards.size()) {
                         onStarted.run();
                     } else {
@@ -162,7 +162,7 @@ public final class NodeRepair {
     /** The progress of the scan for corruption. */
     public ScrubStatus scrubStatus() {
         return shards.stream()
-                .map(shard -> shard.scrub().status())
+                .map(shard -> shard.ordinaryShard().scrub().status())
                 .reduce(ScrubStatus::plus)
                 .orElse(ScrubStatus.NONE);
     }
@@ -172,7 +172,8 @@ public final class NodeRepair {
      */
     void onOldestHintReported(NodeId member, long requestedAtNanos, long ageMillis) {
         shards.postToAll(shard ->
-                shard.tombstoneCollector()
+                shard.ordinaryShard()
+                        .tombstoneCollector()
                         .onOldestHintReported(member, requestedAtNanos, ageMillis));
     }
 

@@ -22,13 +22,13 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards) implements KeyValue
     @Override
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
         Shard shard = shards.of(request.key());
-        shard.postKeyRequest(() -> shard.coordinator().get(request, listener));
+        shard.postKeyRequest(() -> shard.ordinaryShard().coordinator().get(request, listener));
     }
 
     @Override
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
         Shard shard = shards.of(request.key());
-        shard.postKeyRequest(() -> shard.coordinator().put(request, listener));
+        shard.postKeyRequest(() -> shard.ordinaryShard().coordinator().put(request, listener));
     }
 
     @Override
@@ -38,7 +38,10 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards) implements KeyValue
         if (!cluster.topology().hasMember(member)) {
             shard.post(() -> listener.accept(new Failure.UnknownMember(member)));
         } else {
-            shard.post(() -> shard.coordinator().readReplica(key, member, timeoutNanos, listener));
+            shard.post(() ->
+                    shard.ordinaryShard()
+                            .coordinator()
+                            .readReplica(key, member, timeoutNanos, listener));
         }
     }
 

@@ -9,11 +9,11 @@ import coterie.cluster.message.NodeMessage.ClockMessage;
 import coterie.cluster.message.NodeMessage.HealthMessage;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
+import coterie.cluster.message.PositionReport;
 import coterie.cluster.message.RingReport;
-import coterie.cluster.message.RollbackMessage.PositionReport;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
-import coterie.cluster.message.RollbackMessage.WitnessRequest;
 import coterie.replication.rollback.RollbackGuard;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
+import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
@@ -67,9 +67,10 @@ record PeerMessageRouter(
                 int shardIndex = (int) reply.id() & ((1 << Message.SHARD_BITS) - 1);
                 if (shardIndex < shards.size()) {
                     Shard shard = shards.get(shardIndex);
-                    shard.post(() -> shard.receive(from, reply));
+                    shard.post(() -> shard.context().onReply(from, reply));
                 }
             }
+            default -> throw new IllegalStateException("no handler for " + message.getClass());
         }
     }
 
@@ -85,7 +86,7 @@ record PeerMessageRouter(
 
     @Override
     public void onDisconnected(NodeId peer) {
-        shards.postToAll(shard -> shard.onDisconnected(peer));
+        shards.postToAll(shard -> shard.context().onDisconnected(peer));
         shards.first().post(() -> reachability.onDisconnected(peer));
         shards.first().post(() -> health.onDisconnected(peer));
         shards.postToComponent(rollbackGuard, component -> component.onDisconnected(peer));

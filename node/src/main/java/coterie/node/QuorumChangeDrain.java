@@ -80,7 +80,10 @@ final class QuorumChangeDrain {
 
     private void awaitHints(long completedAtNanos) {
         if (draining.isEmpty()
-                || shards.first().tombstoneCollector().areAllHintsNewerThan(completedAtNanos)) {
+                || shards.first()
+                        .ordinaryShard()
+                        .tombstoneCollector()
+                        .areAllHintsNewerThan(completedAtNanos)) {
             drained.putAll(draining);
             publish();
             startAgain();
@@ -97,7 +100,7 @@ final class QuorumChangeDrain {
 
     private void publish() {
         Map<String, Goal> copy = new TreeMap<>(drained);
-        shards.postToAll(each -> each.replicaCountRaiser().onDrained(copy));
+        shards.postToAll(each -> each.ordinaryShard().replicaCountRaiser().onDrained(copy));
     }
 
     /**
@@ -110,7 +113,7 @@ final class QuorumChangeDrain {
                 .filter(bucket -> endsChanges() || !drained.containsKey(bucket))
                 .forEach(bucket -> uncopied.put(bucket, new TreeSet<>()));
         shards.visitInTurn(
-                each -> each.replicaCountRaiser().reportTo(uncopied),
+                each -> each.ordinaryShard().replicaCountRaiser().reportTo(uncopied),
                 () -> listener.accept(uncopied));
     }
 }

@@ -2,12 +2,12 @@ package coterie.node;
 
 import coterie.cluster.bucket.QuorumChange;
 import coterie.cluster.membership.log.MetadataLog;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.shard.PeerCall;
 import coterie.cluster.shard.PeerShards;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.repair.IsCopied;
 import coterie.replication.repair.ReplicaCountRaiser.Goal;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -114,9 +114,7 @@ final class QuorumChangeDriver {
             Runnable otherwise) {
         new PeerCall(shard, member, TIMEOUT_NANOS)
                 .send(
-                        id ->
-                                new PeerRequest.IsCopied(
-                                        id, end.at(), partition, end.bucket(), end.checkId()),
+                        id -> new IsCopied(id, end.at(), partition, end.bucket(), end.checkId()),
                         reply -> {
                             if (reply.isCopied()) {
                                 onCopied.accept(reply.shardCount());

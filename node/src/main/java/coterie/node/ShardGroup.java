@@ -112,7 +112,8 @@ final class ShardGroup implements RingPort, RollbackPort {
         if (membership.pendingChange() != null
                 && membership.states().get(node.self()) != MemberState.JOINING) {
             for (Shard shard : shards) {
-                Long verifiedNanos = shard.antiEntropy().verifiedBeforeHandoverNanos();
+                Long verifiedNanos =
+                        shard.ordinaryShard().antiEntropy().verifiedBeforeHandoverNanos();
                 if (verifiedNanos == null) {
                     return OptionalLong.empty();
                 }
@@ -212,7 +213,7 @@ final class ShardGroup implements RingPort, RollbackPort {
                                     onDurable.run();
                                 }
                             });
-            shard.post(() -> shard.antiEntropy().onRollbackDetected(onShardDone));
+            shard.post(() -> shard.ordinaryShard().antiEntropy().onRollbackDetected(onShardDone));
         }
     }
 }

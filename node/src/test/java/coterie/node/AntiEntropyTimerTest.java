@@ -2,6 +2,7 @@ package coterie.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.ShardFixture;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.update.Slot;
 import coterie.storage.update.StoreHint;

@@ -3,10 +3,11 @@ package coterie.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.settings.NodeSettings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
 import coterie.ring.Key;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.StoredRecord;

@@ -12,12 +12,17 @@ import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.RollbackMessage.PositionReport;
-import coterie.cluster.message.RollbackMessage.WitnessRequest;
-import coterie.cluster.message.WriteRequest;
+import coterie.cluster.message.PositionReport;
 import coterie.cluster.metadata.Command;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.repair.IsCopied;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
+import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -41,7 +46,7 @@ class FieldsBetweenNodesTest {
 
     /** The key's preference list. The last node is no replica, and must forward writes. */
     private final List<String> nodes =
-            ScriptedCluster.primaries(cluster.membership().ring(), KEY, 4).stream()
+            TestRings.primaries(cluster.membership().ring(), KEY, 4).stream()
                     .map(NodeId::value)
                     .toList();
 
@@ -85,10 +90,7 @@ class FieldsBetweenNodesTest {
 
         assertThat(write(3, removal, r)).isInstanceOf(WriteOutcome.Written.class);
 
-        assertThat(
-                        nodes.stream()
-                                .flatMap(node ->
-                                        cluster.sentBy(node, PeerRequest.Read.class).stream()))
+        assertThat(nodes.stream().flatMap(node -> cluster.sentBy(node, ReplicaRead.class).stream()))
                 .hasSize(remoteReads);
     }
 
@@ -131,7 +133,7 @@ class FieldsBetweenNodesTest {
 
         assertThat(
                         serve(
-                                        new PeerRequest.Read(
+                                        new ReplicaRead(
                                                 0,
                                                 cluster.membership().epoch(),
                                                 KEY,
@@ -140,7 +142,7 @@ class FieldsBetweenNodesTest {
                                                 false,
                                                 null,
                                                 onlyMarkers ? EntrySelection.ONLY_MARKERS : null),
-                                        PeerReply.ReadReply.class)
+                                        ReadReply.class)
                                 .record()
                                 .siblings()
                                 .values())
@@ -157,10 +159,10 @@ class FieldsBetweenNodesTest {
         cluster.advanceMillis(30_000);
         Epoch epoch = new Epoch(cluster.membership().epoch().value() + laterEpochs);
         var query =
-                new PeerRequest.IsCopied(
+                new IsCopied(
                         0, epoch, cluster.membership().ring().partitioner().of(KEY), "b", checkId);
 
-        assertThat(serve(query, PeerReply.Copied.class).isCopied()).isEqualTo(isCopied);
+        assertThat(serve(query, IsCopied.Copied.class).isCopied()).isEqualTo(isCopied);
     }
 
     private <R extends PeerReply> R serve(PeerRequest<R> request, Class<R> replyType) {

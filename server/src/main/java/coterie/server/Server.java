@@ -22,6 +22,7 @@ import coterie.http.HttpApi;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.node.Node;
+import coterie.node.PeerProtocols;
 import coterie.replication.rollback.ProcessRun;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
@@ -121,6 +122,7 @@ public final class Server {
                 PeerTransport.create(
                         vertx,
                         peerSettings,
+                        PeerProtocols.CODEC,
                         storage.shardCount(),
                         EventLoops.count(vertx),
                         host.onFatalError());

@@ -3,11 +3,13 @@ package coterie.benchmarks.components;
 import coterie.cluster.environment.PeerListener;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.HostPort;
 import coterie.cluster.transport.PeerSettings;
 import coterie.cluster.transport.PeerTransport;
 import coterie.cluster.transport.ShardLoop;
+import coterie.node.PeerProtocols;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -125,6 +127,7 @@ public class FrameRoundTripBenchmark extends IoBenchmark {
                 PeerTransport.create(
                         eventLoops,
                         settings,
+                        PeerProtocols.CODEC,
                         1,
                         error ->
                                 System.getLogger("benchmark")
@@ -174,7 +177,7 @@ public class FrameRoundTripBenchmark extends IoBenchmark {
                         loop.environment()
                                 .send(
                                         RESPONDER,
-                                        new PeerRequest.Read(
+                                        new ReplicaRead(
                                                 (long) i << 8, Epoch.FIRST, key, 3, 1, false));
                     }
                 });
@@ -209,8 +212,7 @@ public class FrameRoundTripBenchmark extends IoBenchmark {
         @Override
         public void onMessage(NodeId from, Message message) {
             PeerReply reply =
-                    new PeerReply.ReadReply(
-                            message.id(), Epoch.FIRST, new ReplicatedRecord(value, 3), true);
+                    new ReadReply(message.id(), Epoch.FIRST, new ReplicatedRecord(value, 3), true);
             loop.mailbox().post(() -> loop.environment().send(from, reply));
         }
     }

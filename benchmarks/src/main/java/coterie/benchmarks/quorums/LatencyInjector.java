@@ -3,8 +3,9 @@ package coterie.benchmarks.quorums;
 import coterie.cluster.environment.Environment;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.WriteRequest;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.server.TransportInterceptor;
 import coterie.storage.Mailbox;
@@ -69,10 +70,10 @@ final class LatencyInjector implements TransportInterceptor {
                     WriteRequest.ReplicateDelta _,
                     WriteRequest.ReplicatePatch _,
                     WriteRequest.ForwardWrite _,
-                    PeerRequest.Read _,
-                    PeerReply.ReadReply _,
+                    ReplicaRead _,
+                    ReadReply _,
                     PeerReply.Stored _,
-                    PeerReply.ForwardReply _,
+                    WriteRequest.ForwardReply _,
                     PeerReply.Refused _ ->
                     true;
             default -> false;

@@ -1,6 +1,6 @@
 package coterie.cluster.environment;
 
-import coterie.cluster.message.RollbackMessage.PositionReport;
+import coterie.cluster.message.PositionReport;
 import coterie.ring.NodeId;
 import java.util.List;
 

@@ -4,8 +4,8 @@ import coterie.ring.Epoch;
 import coterie.storage.binary.Output;
 
 /**
- * A message between nodes. Every message carries its sender's ring epoch, and has a row in {@link
- * MessageTable}.
+ * A message between nodes. Every message carries its sender's ring epoch, and has a row in its
+ * protocol's {@link MessageTable}.
  */
 public sealed interface Message permits PeerRequest, PeerReply, NodeMessage {
 

@@ -20,7 +20,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes the fields that several messages share. */
-final class MessageFields {
+public final class MessageFields {
 
     private static final int PRESENT = 1;
 
@@ -32,20 +32,20 @@ final class MessageFields {
 
     private MessageFields() {}
 
-    static void putKey(Output out, Key key) {
+    public static void putKey(Output out, Key key) {
         putBucket(out, key.bucket());
         putBytes(out, key.bytes());
     }
 
-    static Key readKey(Input in) throws MalformedException {
+    public static Key readKey(Input in) throws MalformedException {
         return Key.of(readBucket(in), readBytes(in));
     }
 
-    static void putBucket(Output out, String bucket) {
+    public static void putBucket(Output out, String bucket) {
         out.text(bucket);
     }
 
-    static String readBucket(Input in) throws MalformedException {
+    public static String readBucket(Input in) throws MalformedException {
         String bucket = in.text();
         if (!Key.isClientBucket(bucket) && !Key.isInternalBucket(bucket)) {
             throw new MalformedException("'" + bucket + "' is not a valid bucket name");
@@ -53,24 +53,24 @@ final class MessageFields {
         return bucket;
     }
 
-    static void putBytes(Output out, byte[] bytes) {
+    public static void putBytes(Output out, byte[] bytes) {
         out.varint(bytes.length);
         out.bytes(bytes);
     }
 
-    static byte[] readBytes(Input in) throws MalformedException {
+    public static byte[] readBytes(Input in) throws MalformedException {
         return in.bytes(in.count(1));
     }
 
-    static void putNode(Output out, NodeId node) {
+    public static void putNode(Output out, NodeId node) {
         out.text(node.value());
     }
 
-    static NodeId readNode(Input in) throws MalformedException {
+    public static NodeId readNode(Input in) throws MalformedException {
         return new NodeId(in.text());
     }
 
-    static int readReplicaCount(Input in) throws MalformedException {
+    public static int readReplicaCount(Input in) throws MalformedException {
         int replicaCount = in.u8();
         if (replicaCount < 1 || replicaCount > StoredRecord.MAX_REPLICA_COUNT) {
             throw new MalformedException(
@@ -91,7 +91,7 @@ final class MessageFields {
 
     private static final int FIRST_SYMBOLIC_CODE = 0x80;
 
-    static void putQuorumSize(Output out, ReplicaCount required) {
+    public static void putQuorumSize(Output out, ReplicaCount required) {
         if (required instanceof ReplicaCount.Exactly exactly) {
             out.u8(exactly.value());
         } else {
@@ -100,7 +100,7 @@ final class MessageFields {
     }
 
     /** Reads how many of the n replicas must respond. */
-    static ReplicaCount readQuorumSize(Input in, int n) throws MalformedException {
+    public static ReplicaCount readQuorumSize(Input in, int n) throws MalformedException {
         int code = in.u8();
         if (code >= FIRST_SYMBOLIC_CODE && code < FIRST_SYMBOLIC_CODE + SYMBOLIC_COUNTS.size()) {
             return SYMBOLIC_COUNTS.get(code - FIRST_SYMBOLIC_CODE);
@@ -111,31 +111,31 @@ final class MessageFields {
         return new ReplicaCount.Exactly(code);
     }
 
-    static PartitionId readPartition(Input in) throws MalformedException {
+    public static PartitionId readPartition(Input in) throws MalformedException {
         return new PartitionId(in.u16());
     }
 
-    static void putOptionalKey(Output out, @Nullable Key key) {
+    public static void putOptionalKey(Output out, @Nullable Key key) {
         out.u8(key != null ? PRESENT : 0);
         if (key != null) {
             putKey(out, key);
         }
     }
 
-    static @Nullable Key readOptionalKey(Input in) throws MalformedException {
+    public static @Nullable Key readOptionalKey(Input in) throws MalformedException {
         return (in.u8() & PRESENT) != 0 ? readKey(in) : null;
     }
 
-    static void putDigest(Output out, VersionDigest digest) {
+    public static void putDigest(Output out, VersionDigest digest) {
         out.u64(digest.high());
         out.u64(digest.low());
     }
 
-    static VersionDigest readDigest(Input in) throws MalformedException {
+    public static VersionDigest readDigest(Input in) throws MalformedException {
         return new VersionDigest(in.u64(), in.u64());
     }
 
-    static void putVersions(Output out, List<ExpectedVersion> versions) {
+    public static void putVersions(Output out, List<ExpectedVersion> versions) {
         out.varint(versions.size());
         for (ExpectedVersion version : versions) {
             putKey(out, version.key());
@@ -143,7 +143,7 @@ final class MessageFields {
         }
     }
 
-    static List<ExpectedVersion> readVersions(Input in, int max) throws MalformedException {
+    public static List<ExpectedVersion> readVersions(Input in, int max) throws MalformedException {
         int count = requireAtMost(max, in.count(MIN_VERSION_BYTES), "versions");
         List<ExpectedVersion> versions = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -152,12 +152,12 @@ final class MessageFields {
         return versions;
     }
 
-    static void putContexts(Output out, List<CausalContext> contexts) {
+    public static void putContexts(Output out, List<CausalContext> contexts) {
         out.varint(contexts.size());
         contexts.forEach(context -> VersionCodec.encode(out, context));
     }
 
-    static List<CausalContext> readContexts(Input in, int max) throws MalformedException {
+    public static List<CausalContext> readContexts(Input in, int max) throws MalformedException {
         int count = requireAtMost(max, in.count(MIN_CONTEXT_BYTES), "contexts");
         List<CausalContext> contexts = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -167,14 +167,14 @@ final class MessageFields {
     }
 
     /** Writes a list of times as the last field, which is omitted if the list is empty. */
-    static void putTrailingTimes(Output out, List<Long> times) {
+    public static void putTrailingTimes(Output out, List<Long> times) {
         if (!times.isEmpty()) {
             out.varint(times.size());
             times.forEach(out::u64);
         }
     }
 
-    static List<Long> readTrailingTimes(Input in, int max) throws MalformedException {
+    public static List<Long> readTrailingTimes(Input in, int max) throws MalformedException {
         int count = in.remaining() == 0 ? 0 : requireAtMost(max, in.count(Long.BYTES), "times");
         List<Long> times = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -184,18 +184,18 @@ final class MessageFields {
     }
 
     /** Writes a set of indexes into a list from the request. */
-    static void putIndexes(Output out, BitSet indexes) {
+    public static void putIndexes(Output out, BitSet indexes) {
         putBytes(out, indexes.toByteArray());
     }
 
-    static BitSet readIndexes(Input in, int max) throws MalformedException {
+    public static BitSet readIndexes(Input in, int max) throws MalformedException {
         return BitSet.valueOf(in.bytes(requireAtMost(max / Byte.SIZE, in.count(1), "bytes")));
     }
 
     /**
      * Split Merkle tree leaves have a wider encoding, and therefore need their own message kinds.
      */
-    static void putLeaves(Output out, LeafSpan leaves) {
+    public static void putLeaves(Output out, LeafSpan leaves) {
         if (leaves.splits() == 0) {
             out.u16(leaves.first());
             out.u16(leaves.last());
@@ -206,13 +206,14 @@ final class MessageFields {
         }
     }
 
-    static LeafSpan readLeaves(Input in, boolean areSplit) throws MalformedException {
+    public static LeafSpan readLeaves(Input in, boolean areSplit) throws MalformedException {
         return areSplit
                 ? new LeafSpan(in.u8(), in.u32(), in.u32())
                 : new LeafSpan(0, in.u16(), in.u16());
     }
 
-    static int requireAtMost(int max, int number, String fieldName) throws MalformedException {
+    public static int requireAtMost(int max, int number, String fieldName)
+            throws MalformedException {
         if (number > max) {
             throw new MalformedException(
                     fieldName + ": " + number + " exceeds the maximum of " + max);
@@ -221,7 +222,7 @@ final class MessageFields {
     }
 
     /** Reads a non-negative 32-bit number. */
-    static int readNonNegativeInt(Input in) throws MalformedException {
+    public static int readNonNegativeInt(Input in) throws MalformedException {
         int count = in.u32();
         if (count < 0) {
             throw new MalformedException("count out of range: " + Integer.toUnsignedLong(count));
@@ -230,7 +231,7 @@ final class MessageFields {
     }
 
     /** Appends two times as a message's last fields, and omits a trailing {@link Value#NO_TIME}. */
-    static void putTimes(Output out, long first, long second) {
+    public static void putTimes(Output out, long first, long second) {
         if (first != Value.NO_TIME || second != Value.NO_TIME) {
             out.u64(first);
         }
@@ -243,7 +244,7 @@ final class MessageFields {
      * Reads a time that {@link #putTimes} wrote. Returns {@link Value#NO_TIME} if it is omitted,
      * before 1970 or after 9999.
      */
-    static long readTime(Input in) throws MalformedException {
+    public static long readTime(Input in) throws MalformedException {
         long millis = in.remaining() < Long.BYTES ? Value.NO_TIME : in.u64();
         return millis < 0 || millis > Value.MAX_EXPIRY_MILLIS ? Value.NO_TIME : millis;
     }

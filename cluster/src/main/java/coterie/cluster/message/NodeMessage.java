@@ -10,14 +10,7 @@ import coterie.storage.version.Value;
 import java.util.List;
 
 /** A message for a node as a whole rather than for a key. It goes to the node's first shard. */
-public sealed interface NodeMessage extends Message
-        permits Gossip,
-                NodeMessage.HealthMessage,
-                ConsensusMessage,
-                RingReport,
-                LeaseGrant,
-                RollbackMessage,
-                NodeMessage.ClockMessage {
+public non-sealed interface NodeMessage extends Message {
 
     /** Unused by default, because the body of a reply identifies its request. */
     @Override

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * the write.
  */
 @SuppressWarnings("EnumOrdinal") // the enums are append-only, which a golden test enforces
-final class OutcomeCodec {
+public final class OutcomeCodec {
 
     private static final int WRITTEN = 0;
     private static final int TOO_MANY_SIBLINGS = 1;
@@ -58,7 +58,7 @@ final class OutcomeCodec {
 
     private OutcomeCodec() {}
 
-    static void encode(WriteOutcome outcome, Output out) {
+    public static void encode(WriteOutcome outcome, Output out) {
         switch (outcome) {
             case WriteOutcome.Written written -> {
                 Long latestMillis = written.latestWriteMillis();
@@ -175,7 +175,7 @@ final class OutcomeCodec {
     }
 
     /** Returns null for an outcome that only a newer version knows. */
-    static @Nullable WriteOutcome decode(Input in) throws MalformedException {
+    public static @Nullable WriteOutcome decode(Input in) throws MalformedException {
         return switch (in.u8()) {
             case WRITTEN -> readWritten(null, in);
             case WRITTEN_WITH_TIMESTAMP -> readWritten(in.u64(), in);

@@ -41,7 +41,7 @@ public record Ballot(long epoch, long round, long runId) implements Comparable<B
         return compareTo(other) > 0;
     }
 
-    static Ballot max(Ballot first, Ballot second) {
+    public static Ballot max(Ballot first, Ballot second) {
         return first.isAbove(second) ? first : second;
     }
 

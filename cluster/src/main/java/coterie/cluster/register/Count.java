@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public record Count(long value, long expiresAtMillis) {
 
     /** What a missing key counts as. */
-    static final Count MISSING = new Count(0, Value.NEVER);
+    public static final Count MISSING = new Count(0, Value.NEVER);
 
     /** The longest 64-bit integer has 20 characters. The rest allows for white space. */
     private static final int MAX_BYTES = 64;

@@ -73,7 +73,7 @@ public record PartitionState(
         return new PartitionState(epoch, role, sinceEpoch, true, promiseFloor, promiseCeiling);
     }
 
-    PartitionState withPromise(Ballot ballot) {
+    public PartitionState withPromise(Ballot ballot) {
         return ballot.isAbove(promiseCeiling)
                 ? new PartitionState(
                         epoch,
@@ -85,7 +85,7 @@ public record PartitionState(
                 : this;
     }
 
-    PartitionState withFloorAbove(Ballot promised) {
+    public PartitionState withFloorAbove(Ballot promised) {
         Ballot newFloor = promised.boundAfterRounds(1);
         return newFloor.isAbove(promiseFloor)
                 ? new PartitionState(epoch, role, sinceEpoch, isComplete, newFloor, promiseCeiling)

@@ -17,7 +17,7 @@ public record Receipts(List<Receipt> entries, Ballot archivedUpTo) {
 
     public static final Receipts NONE = new Receipts(List.of(), Ballot.NONE);
 
-    static final int ARCHIVE_THRESHOLD = 8;
+    public static final int ARCHIVE_THRESHOLD = 8;
 
     /** Once a register has this many receipts, later rounds add none until some are archived. */
     static final int CAPACITY = 128;
@@ -63,7 +63,7 @@ public record Receipts(List<Receipt> entries, Ballot archivedUpTo) {
         return entries.size() >= CAPACITY;
     }
 
-    Receipts plus(Receipt receipt) {
+    public Receipts plus(Receipt receipt) {
         List<Receipt> extended = new ArrayList<>(entries);
         extended.add(receipt);
         return new Receipts(extended, archivedUpTo);

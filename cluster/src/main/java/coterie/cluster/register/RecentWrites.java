@@ -38,12 +38,12 @@ public record RecentWrites(List<VersionRange> ranges, Ballot evictedUpTo) {
         ranges = List.copyOf(ranges);
     }
 
-    static RecentWrites empty(Ballot evictedUpTo) {
+    public static RecentWrites empty(Ballot evictedUpTo) {
         return new RecentWrites(List.of(), evictedUpTo);
     }
 
     /** The ballot in which the write took effect, or null if it is not among these. */
-    @Nullable Ballot ballotOf(Version version) {
+    public @Nullable Ballot ballotOf(Version version) {
         for (VersionRange range : ranges) {
             if (range.contains(version)) {
                 return range.ballot();

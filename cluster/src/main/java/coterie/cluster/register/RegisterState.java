@@ -59,7 +59,7 @@ public record RegisterState(
      *
      * @param evictedUpTo the highest ballot in which the key may have been written
      */
-    static RegisterState absent(Ballot evictedUpTo) {
+    public static RegisterState absent(Ballot evictedUpTo) {
         return new RegisterState(null, null, null, RecentWrites.empty(evictedUpTo));
     }
 
@@ -82,7 +82,7 @@ public record RegisterState(
      * Returns the recorded token if it blocks the request's token, and otherwise null. Fencing is
      * optional, so a request without a token is never blocked.
      */
-    @Nullable FencingToken conflictingToken(@Nullable FencingToken requestToken) {
+    public @Nullable FencingToken conflictingToken(@Nullable FencingToken requestToken) {
         return fencingToken == null || requestToken == null || fencingToken.accepts(requestToken)
                 ? null
                 : fencingToken;
@@ -92,7 +92,7 @@ public record RegisterState(
      * Records the request's token if it is the first, or a higher token of the same lock. The
      * version does not change.
      */
-    RegisterState withFencingToken(@Nullable FencingToken requestToken) {
+    public RegisterState withFencingToken(@Nullable FencingToken requestToken) {
         boolean isNew =
                 requestToken != null
                         && !requestToken.equals(fencingToken)
@@ -103,7 +103,7 @@ public record RegisterState(
                 : this;
     }
 
-    RegisterState withWrite(Version newVersion, Value value, Ballot ballot) {
+    public RegisterState withWrite(Version newVersion, Value value, Ballot ballot) {
         Content newValue = value instanceof Content liveContent ? liveContent : null;
         return new RegisterState(
                 newVersion,
@@ -124,7 +124,7 @@ public record RegisterState(
      * Returns the state after the value has expired. It gets a new version, because snapshot reads
      * detect changes by version.
      */
-    RegisterState afterExpiry() {
+    public RegisterState afterExpiry() {
         return new RegisterState(
                 version == null ? null : version.afterExpiry(),
                 null,
@@ -134,7 +134,7 @@ public record RegisterState(
                 intent);
     }
 
-    RegisterState withReceipts(Receipts newReceipts) {
+    public RegisterState withReceipts(Receipts newReceipts) {
         return new RegisterState(
                 version, content, fencingToken, recentWrites, newReceipts, intent, secret);
     }
@@ -144,7 +144,7 @@ public record RegisterState(
         return intent != null && intent.attempt().equals(attempt);
     }
 
-    RegisterState withIntent(Intent newIntent) {
+    public RegisterState withIntent(Intent newIntent) {
         return new RegisterState(
                 version, content, fencingToken, recentWrites, receipts, newIntent, secret);
     }
@@ -187,7 +187,7 @@ public record RegisterState(
      * Returns a copy with placeholders for the values, which is enough to evaluate a write or to
      * confirm a read.
      */
-    RegisterState withoutValues() {
+    public RegisterState withoutValues() {
         return new RegisterState(
                 version,
                 content == null ? null : OMITTED_VALUE.expiringAt(content.expiresAtMillis()),
@@ -198,7 +198,7 @@ public record RegisterState(
                 secret);
     }
 
-    boolean lacksValue() {
+    public boolean lacksValue() {
         return (content != null && content.contentType().equals(OMITTED_VALUE.contentType()))
                 || (intent != null && OMITTED_VALUE.equals(intent.newValue()));
     }

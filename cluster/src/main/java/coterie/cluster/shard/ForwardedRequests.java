@@ -3,6 +3,8 @@ package coterie.cluster.shard;
 import coterie.cluster.environment.Environment;
 import coterie.cluster.environment.Event;
 import coterie.cluster.environment.EventListener;
+import coterie.cluster.message.MessageCodec;
+import coterie.cluster.message.MessageTable;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
 import coterie.ring.NodeId;
@@ -26,10 +28,11 @@ public final class ForwardedRequests {
     private final Quota memory;
     private final int capacity;
     private final BiPredicate<NodeId, PeerRequest<?>> mayBeStale;
-    private final RecentReplies recent = new RecentReplies();
+    private final RecentReplies recent;
 
-    public ForwardedRequests(ShardContext shard) {
+    public ForwardedRequests(ShardContext shard, MessageTable protocol) {
         this(
+                new MessageCodec(protocol),
                 shard.environment(),
                 shard::recordEvent,
                 shard.bodyMemory(),
@@ -38,11 +41,13 @@ public final class ForwardedRequests {
     }
 
     ForwardedRequests(
+            MessageCodec codec,
             Environment environment,
             EventListener events,
             Quota memory,
             int capacity,
             BiPredicate<NodeId, PeerRequest<?>> mayBeStale) {
+        this.recent = new RecentReplies(codec);
         this.mayBeStale = mayBeStale;
         this.capacity = capacity;
         this.environment = environment;

@@ -3,7 +3,6 @@ package coterie.cluster.shard;
 import coterie.cluster.message.MessageCodec;
 import coterie.cluster.message.PeerReply;
 import coterie.ring.NodeId;
-import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +18,7 @@ final class RecentReplies {
 
     private static final int INITIAL_CAPACITY = 16;
 
+    private final MessageCodec codec;
     private final Output encoded = new Output();
     private RingBuffer buffer = new RingBuffer(INITIAL_CAPACITY);
     private long oldestSequence = NOT_FOUND + 1;
@@ -71,6 +71,10 @@ final class RecentReplies {
         }
     }
 
+    RecentReplies(MessageCodec codec) {
+        this.codec = codec;
+    }
+
     /** Returns the request's sequence number, or {@link #NOT_FOUND}. */
     long find(NodeId from, long id) {
         long sequence = buffer.newestByHash[buffer.hash(id)];
@@ -111,7 +115,7 @@ final class RecentReplies {
     void storeReply(long sequence, PeerReply reply) {
         if (sequence >= oldestSequence) {
             encoded.clear();
-            MessageCodec.encode(reply, encoded);
+            codec.encode(reply, encoded);
             buffer.replies[buffer.slot(sequence)] = encoded.toBytes();
         }
     }
@@ -119,16 +123,7 @@ final class RecentReplies {
     /** Returns the reply to a cached request, or null if it is still running. */
     @Nullable PeerReply reply(long sequence) {
         byte[] bytes = buffer.replies[buffer.slot(sequence)];
-        if (bytes == null) {
-            return null;
-        }
-        try {
-            return (PeerReply)
-                    ((MessageCodec.KnownMessage) MessageCodec.decode(bytes, 0, bytes.length))
-                            .message();
-        } catch (MalformedException e) {
-            throw new IllegalStateException("a cached reply cannot be decoded", e);
-        }
+        return bytes == null ? null : (PeerReply) codec.fromBytes(bytes);
     }
 
     int size() {

@@ -18,7 +18,7 @@ public final class RecordMemoryUsage {
      * Smaller records are not counted. The request limit already bounds their total, and skipping
      * them avoids writes to a counter that other threads read.
      */
-    static final long MIN_COUNTED_BYTES = Quota.MIN_POOLED_BYTES;
+    public static final long MIN_COUNTED_BYTES = Quota.MIN_POOLED_BYTES;
 
     private static final long MIN_REMEMBERED_BYTES = 256 << 10;
     private static final int MAX_REMEMBERED_KEYS = 256;

@@ -227,6 +227,13 @@ public final class ShardContext {
         return new PeerReply.Refused(request.id(), epoch(), reason);
     }
 
+    /** Handles the reply to a request that this shard sent. */
+    public void onReply(NodeId from, PeerReply reply) {
+        if (!pendingCalls.onReply(from, reply)) {
+            recordEvent(Event.LATE_REPLY_IGNORED);
+        }
+    }
+
     /** See {@link Quarantine#release}. */
     public void releaseHeldMessages() {
         quarantine.release();

@@ -4,7 +4,7 @@ import coterie.cluster.environment.NodePort;
 import coterie.cluster.environment.RollbackWitnesses;
 import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RollbackMessage.PositionReport;
+import coterie.cluster.message.PositionReport;
 import coterie.ring.NodeId;
 import java.util.Collections;
 import java.util.List;

@@ -40,7 +40,7 @@ final class IncomingConnection implements FrameReader.FrameHandler {
     }
 
     private final ShardLoop loop;
-    private final SharingDecoder decoder = new SharingDecoder();
+    private final SharingDecoder decoder;
     private final NetSocket socket;
     private final TransportContext transport;
     private final NonMemberRequestCounter requests;
@@ -57,6 +57,7 @@ final class IncomingConnection implements FrameReader.FrameHandler {
             TransportContext transport,
             NonMemberRequestCounter requests) {
         this.loop = loop;
+        this.decoder = new SharingDecoder(loop.codec());
         this.socket = socket;
         this.transport = transport;
         this.requests = requests;

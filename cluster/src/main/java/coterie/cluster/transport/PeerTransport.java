@@ -1,6 +1,7 @@
 package coterie.cluster.transport;
 
 import coterie.cluster.environment.PeerListener;
+import coterie.cluster.message.MessageCodec;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.DirectoryId;
 import coterie.cluster.metadata.HostPort;
@@ -60,6 +61,7 @@ public final class PeerTransport {
     private PeerTransport(
             Vertx vertx,
             PeerSettings settings,
+            MessageCodec codec,
             int shardCount,
             int loopCount,
             Consumer<Throwable> onFatalError) {
@@ -68,7 +70,7 @@ public final class PeerTransport {
         this.peers = new Peers(settings, counters);
         this.loops =
                 IntStream.range(0, Math.max(shardCount, loopCount))
-                        .mapToObj(index -> new ShardLoop(vertx, index, peers, onFatalError))
+                        .mapToObj(index -> new ShardLoop(vertx, codec, index, peers, onFatalError))
                         .toList();
         this.shards = loops.subList(0, shardCount);
         this.client =
@@ -92,14 +94,19 @@ public final class PeerTransport {
      * @throws IllegalArgumentException if the number of shards is out of range
      */
     public static PeerTransport create(
-            Vertx vertx, PeerSettings settings, int shardCount, Consumer<Throwable> onFatalError) {
-        return create(vertx, settings, shardCount, shardCount, onFatalError);
+            Vertx vertx,
+            PeerSettings settings,
+            MessageCodec codec,
+            int shardCount,
+            Consumer<Throwable> onFatalError) {
+        return create(vertx, settings, codec, shardCount, shardCount, onFatalError);
     }
 
     /** Also creates loops without a shard or connections, until there are {@code loopCount}. */
     public static PeerTransport create(
             Vertx vertx,
             PeerSettings settings,
+            MessageCodec codec,
             int shardCount,
             int loopCount,
             Consumer<Throwable> onFatalError) {
@@ -107,7 +114,7 @@ public final class PeerTransport {
             throw new IllegalArgumentException(
                     shardCount + " shards: 1 to " + ShardMap.MAX_SHARDS + " are allowed");
         }
-        return new PeerTransport(vertx, settings, shardCount, loopCount, onFatalError);
+        return new PeerTransport(vertx, settings, codec, shardCount, loopCount, onFatalError);
     }
 
     /** The loops of the shards, followed by those that only serve clients. */

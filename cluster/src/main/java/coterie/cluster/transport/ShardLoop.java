@@ -37,6 +37,7 @@ public final class ShardLoop {
     static final int MAX_RETAINED_BYTES = 1 << 20;
 
     private final int index;
+    private final MessageCodec codec;
     private final Context context;
     private final EventLoop loop;
     private final Consumer<Throwable> onFatalError;
@@ -46,7 +47,13 @@ public final class ShardLoop {
     private Output encodeBuffer = new Output();
     private volatile boolean stopped;
 
-    ShardLoop(Vertx vertx, int index, Peers peers, Consumer<Throwable> onFatalError) {
+    ShardLoop(
+            Vertx vertx,
+            MessageCodec codec,
+            int index,
+            Peers peers,
+            Consumer<Throwable> onFatalError) {
+        this.codec = codec;
         this.index = index;
         this.context = VertxInternals.newContext(vertx);
         this.loop = VertxInternals.eventLoop(context);
@@ -135,11 +142,15 @@ public final class ShardLoop {
         return connection != null && connection.isCongested();
     }
 
+    MessageCodec codec() {
+        return codec;
+    }
+
     /** Encodes into a buffer that is valid until the next call. Call it on this loop only. */
     Output encode(Message message) {
         Output out = encodeBuffer;
         out.clear();
-        MessageCodec.encode(message, out);
+        codec.encode(message, out);
         if (out.array().length > MAX_RETAINED_BYTES) {
             encodeBuffer = new Output();
         }

@@ -4,42 +4,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.cluster.bucket.BucketProperties;
-import coterie.cluster.message.FeedPeerRequest;
-import coterie.cluster.message.Message;
-import coterie.cluster.message.MessageCodec;
-import coterie.cluster.message.PeerReply;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.ring.Epoch;
-import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.property.Fuzz;
-import coterie.ring.property.Gen;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
-import coterie.storage.binary.Output;
-import coterie.storage.row.Stamp;
 import coterie.storage.scan.ChangeFilter;
 import coterie.storage.scan.ChangePosition;
-import coterie.storage.scan.ChangeScan;
-import coterie.storage.scan.StampScan;
-import coterie.storage.version.CausalContext;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the encoding of feed cursors and feed messages, with valid and corrupt input. */
 @Tag("fuzzing")
 class FeedCursorTest {
+
     private static final NodeId N1 = new NodeId("n1");
-    private static final Key KEY = Key.of("b", new byte[] {1});
     private static final ChangeFilter FILTER = new ChangeFilter("b", false, new byte[] {1}, 0, 8);
     private static final ChangePosition POSITION = new ChangePosition(-7, 300);
     private static final FeedCursor CURSOR =
@@ -93,60 +81,5 @@ class FeedCursorTest {
                                 .bucket("b")
                                 .feedId())
                 .isNotIn(0L, 7L);
-    }
-
-    private static byte[] encode(Message message) {
-        Output out = new Output();
-        MessageCodec.encode(message, out);
-        return out.toBytes();
-    }
-
-    @Test
-    void messagesRoundTripAndCorruptMessagesAreDecodedOrRejected() throws MalformedException {
-        Stamp stamp = new Stamp(1, -2, 3);
-        FeedPeerRequest.Changes changes =
-                new FeedPeerRequest.Changes(
-                        1, Epoch.FIRST, 255, new ChangeScan(FILTER, 5, POSITION, 9));
-        List<byte[]> encodedMessages =
-                Stream.<Message>of(
-                                changes,
-                                new FeedPeerRequest.AwaitChanges(changes, 50),
-                                new FeedPeerRequest.Stamps(
-                                        1,
-                                        Epoch.FIRST,
-                                        3,
-                                        new StampScan(true, POSITION, List.of(KEY))),
-                                new FeedPeerRequest.Watch(1, Epoch.FIRST, KEY, true, stamp, 50),
-                                new PeerReply.StampsReply(1, Epoch.FIRST, List.of(stamp)),
-                                new PeerReply.ChangePage(
-                                        1,
-                                        Epoch.FIRST,
-                                        256,
-                                        true,
-                                        new ChangeScan.Result(
-                                                POSITION,
-                                                List.of(
-                                                        new ChangeScan.Entry(
-                                                                301,
-                                                                KEY,
-                                                                stamp,
-                                                                CausalContext.EMPTY)),
-                                                302,
-                                                false,
-                                                true)))
-                        .map(FeedCursorTest::encode)
-                        .toList();
-        for (byte[] bytes : encodedMessages) {
-            assertThat(
-                            encode(
-                                    ((MessageCodec.KnownMessage)
-                                                    MessageCodec.decode(bytes, 0, bytes.length))
-                                            .message()))
-                    .isEqualTo(bytes);
-        }
-        Fuzz.bytes(
-                Gen.oneOf(encodedMessages),
-                bytes -> MessageCodec.decode(bytes, 0, bytes.length),
-                MalformedException.class);
     }
 }

@@ -2,8 +2,8 @@ package coterie.cluster.gossip;
 
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.Gossip;
+import coterie.cluster.message.MessageCodec;
 import coterie.cluster.message.Rumour;
-import coterie.cluster.testkit.Frames;
 import coterie.cluster.testkit.Network;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -24,6 +24,8 @@ import java.util.random.RandomGenerator;
  * members each node considers unreachable.
  */
 final class GossipSimulation {
+
+    private static final MessageCodec CODEC = new MessageCodec();
 
     static final long SECOND = 1_000_000_000L;
     private static final long MILLIS = 1_000_000L;
@@ -120,10 +122,10 @@ final class GossipSimulation {
 
         @Override
         public void send(NodeId to, Gossip message) {
-            int size = Frames.encode(message).length;
+            int size = CODEC.toBytes(message).length;
             messages++;
             sentCounts.merge(to, 1L, Long::sum);
-            bytes += size + Frames.HEADER_BYTES;
+            bytes += size + Integer.BYTES;
             maxMessageBytes = Math.max(maxMessageBytes, size);
             GossipNode peer = node(to);
             if (!isolated) {

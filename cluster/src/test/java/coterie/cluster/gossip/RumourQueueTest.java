@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Test;
 
 class RumourQueueTest {
 
+    private static final MessageCodec CODEC = new MessageCodec();
+
     @Test
     void rumourIsDiscardedAtTheTransmitLimit() {
         RumourQueue queue = new RumourQueue(3);
@@ -123,10 +125,10 @@ class RumourQueueTest {
 
     private static int bytesOf(List<Rumour> rumours) {
         Output withRumours = new Output();
-        MessageCodec.encode(
+        CODEC.encode(
                 new Gossip.PingResult(1, Epoch.FIRST, true, new ArrayList<>(rumours)), withRumours);
         Output withoutRumours = new Output();
-        MessageCodec.encode(new Gossip.PingResult(1, Epoch.FIRST, true, List.of()), withoutRumours);
+        CODEC.encode(new Gossip.PingResult(1, Epoch.FIRST, true, List.of()), withoutRumours);
         return withRumours.size() - withoutRumours.size();
     }
 }

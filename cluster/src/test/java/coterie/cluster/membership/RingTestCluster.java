@@ -4,6 +4,7 @@ import coterie.cluster.membership.log.ProposalResult;
 import coterie.cluster.message.ConsensusMessage;
 import coterie.cluster.message.LeaseGrant;
 import coterie.cluster.message.Message;
+import coterie.cluster.message.MessageCodec;
 import coterie.cluster.message.RingReport;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
@@ -14,7 +15,6 @@ import coterie.cluster.paxos.DurableStateCodec;
 import coterie.cluster.paxos.PaxosLog;
 import coterie.cluster.settings.RingSettings;
 import coterie.cluster.status.Health;
-import coterie.cluster.testkit.Frames;
 import coterie.cluster.testkit.Network;
 import coterie.consensus.Snapshot;
 import coterie.ring.Epoch;
@@ -50,6 +50,8 @@ import java.util.function.UnaryOperator;
  * may serve with an earlier epoch. No node reads from a new ring before its replicas are fetched.
  */
 final class RingTestCluster {
+
+    private static final MessageCodec CODEC = new MessageCodec();
 
     static final long MILLIS = 1_000_000;
     static final long SECOND = 1_000 * MILLIS;
@@ -230,7 +232,7 @@ final class RingTestCluster {
     }
 
     void send(NodeId from, NodeId to, Message message) {
-        byte[] bytes = Frames.encode(message);
+        byte[] bytes = CODEC.toBytes(message);
         network.send(
                 from,
                 to,
@@ -238,7 +240,7 @@ final class RingTestCluster {
                     RingTestNode runningNode = runningNodes.get(to);
                     if (runningNode != null) {
                         runningNode.environment.run(
-                                () -> deliver(from, runningNode, Frames.decode(bytes)));
+                                () -> deliver(from, runningNode, CODEC.fromBytes(bytes)));
                     }
                 });
     }

@@ -7,12 +7,12 @@ import coterie.cluster.membership.log.MetadataLogListener;
 import coterie.cluster.membership.log.ProposalResult;
 import coterie.cluster.message.ConsensusMessage;
 import coterie.cluster.message.Message;
+import coterie.cluster.message.MessageCodec;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.MetadataCodec;
 import coterie.cluster.paxos.PaxosLog;
 import coterie.cluster.testkit.FakeEnvironment;
-import coterie.cluster.testkit.Frames;
 import coterie.cluster.testkit.Network;
 import coterie.cluster.testkit.TestMetadata;
 import coterie.consensus.LogState;
@@ -40,6 +40,8 @@ import org.junit.jupiter.api.TestReporter;
 
 /** Measures the cost of a ring change with 1,000 members and 4,096 partitions. */
 class ThousandMembersTest {
+
+    private static final MessageCodec CODEC = new MessageCodec();
 
     private static final int MEMBERS = 1_000;
     private static final int PARTITIONS = 4_096;
@@ -77,7 +79,7 @@ class ThousandMembersTest {
 
         private void send(NodeId to, Message message) {
             messages++;
-            bytes += Frames.encode(message).length;
+            bytes += CODEC.toBytes(message).length;
             LogOnlyNode target = nodes.get(to);
             if (target != null && message instanceof ConsensusMessage consensus) {
                 network.send(

@@ -3,6 +3,7 @@ package coterie.cluster.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
+import coterie.cluster.message.MessageCodec;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerReply.Reason;
 import coterie.cluster.message.PeerRequest;
@@ -37,6 +38,7 @@ class ForwardedRequestsTest {
     private final Quota memory = new Quota("bytes", 1 << 20);
     private final ForwardedRequests forwardedRequests =
             new ForwardedRequests(
+                    new MessageCodec(),
                     clock,
                     event -> events.merge(event, 1, Integer::sum),
                     memory,

@@ -2,6 +2,7 @@ package coterie.cluster.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.message.MessageCodec;
 import coterie.cluster.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -27,7 +28,7 @@ class RecentRepliesTest {
     private record ModelEntry(long number, long nanos) {}
 
     private static final class CacheAndModel {
-        private final RecentReplies cache = new RecentReplies();
+        private final RecentReplies cache = new RecentReplies(new MessageCodec());
         private final SequencedMap<Origin, ModelEntry> requests = new LinkedHashMap<>();
         private final Map<Long, PeerReply> replies = new HashMap<>();
         private final List<Long> awaitingReply = new ArrayList<>();

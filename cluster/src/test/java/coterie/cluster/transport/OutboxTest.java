@@ -1,25 +1,19 @@
 package coterie.cluster.transport;
 
+import static coterie.cluster.transport.TransportFixture.CODEC;
 import static coterie.cluster.transport.TransportFixture.N1;
 import static coterie.cluster.transport.TransportFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cluster.bucket.Quorum;
-import coterie.cluster.bucket.QuorumSpec;
-import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.Gossip;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.HostPort;
 import coterie.ring.Epoch;
-import coterie.ring.Key;
 import coterie.ring.await.Await;
 import coterie.storage.memory.Quota;
-import coterie.storage.version.Content;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -34,15 +28,7 @@ class OutboxTest {
     private static final int FRAMES = 1_000;
 
     private static Message writeRequestOfSize(int bytes) {
-        Key key = Key.of("b", "k".getBytes(StandardCharsets.UTF_8));
-        return new WriteRequest.ForwardWrite(
-                1,
-                Epoch.FIRST,
-                key,
-                null,
-                new Content("t", new byte[bytes]),
-                new QuorumSpec(1, ReplicaCount.Symbolic.ONE, Quorum.Kind.STRICT),
-                1);
+        return new TransportFixture.Data(1, Epoch.FIRST, bytes);
     }
 
     @Test
@@ -54,6 +40,7 @@ class OutboxTest {
             ShardLoop loop =
                     new ShardLoop(
                             vertx,
+                            CODEC,
                             0,
                             new Peers(settingsWithoutPort(), counters),
                             failure -> assertThat(failure).isNull());
@@ -89,7 +76,8 @@ class OutboxTest {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             TransportCounters counters = new TransportCounters();
             Peers peers = new Peers(settingsWithoutPort(), counters);
-            ShardLoop loop = new ShardLoop(vertx, 0, peers, fault -> assertThat(fault).isNull());
+            ShardLoop loop =
+                    new ShardLoop(vertx, CODEC, 0, peers, fault -> assertThat(fault).isNull());
             Outbox outbox =
                     new Outbox(
                             loop,

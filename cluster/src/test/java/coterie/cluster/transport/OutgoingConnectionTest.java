@@ -3,6 +3,7 @@ package coterie.cluster.transport;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.message.MessageCodec;
 import coterie.ring.Epoch;
 import coterie.ring.await.Await;
 import coterie.storage.memory.Quota;
@@ -34,7 +35,8 @@ class OutgoingConnectionTest {
                             new RejectionLog(),
                             settings.authenticator(),
                             new Quota("bytes", Long.MAX_VALUE));
-            ShardLoop loop = new ShardLoop(vertx, 0, peers, fixture.fatalErrors::add);
+            ShardLoop loop =
+                    new ShardLoop(vertx, new MessageCodec(), 0, peers, fixture.fatalErrors::add);
             Peer peer = requireNonNull(peers.get(TransportFixture.N2));
             NetClient client = vertx.createNetClient();
             TransportFixture.await(client.close());

@@ -13,12 +13,11 @@ import coterie.cluster.metadata.HostPort;
 import coterie.cluster.transport.status.PeerStatus;
 import coterie.cluster.transport.status.RejectionReason;
 import coterie.ring.Epoch;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.await.Await;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,14 +57,7 @@ class PeerTransportTest {
     void deliversMessagesInBothDirectionsWithTheSenderId() throws Exception {
         PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
         PeerTransport n2 = fixture.start(fixture.settings(N2), listener2);
-        PeerRequest<?> read =
-                new PeerRequest.Read(
-                        1,
-                        Epoch.FIRST,
-                        Key.of("b", "k".getBytes(StandardCharsets.UTF_8)),
-                        3,
-                        2,
-                        false);
+        PeerRequest<?> read = new PeerRequest.Probe(1, Epoch.FIRST, PartitionId.of(3));
         PeerReply stored = new PeerReply.Stored(1, Epoch.FIRST);
         listener1.waitFor("connected n2");
 

@@ -18,6 +18,8 @@ import java.nio.ByteBuffer;
 /** A blocking socket with which tests send valid or invalid frames of the peer protocol. */
 final class RawPeer implements AutoCloseable {
 
+    private static final MessageCodec CODEC = new MessageCodec();
+
     private final Socket socket;
     private final DataInputStream in;
 
@@ -74,7 +76,7 @@ final class RawPeer implements AutoCloseable {
 
     static byte[] bytesOf(Message message) {
         Output out = new Output();
-        MessageCodec.encode(message, out);
+        CODEC.encode(message, out);
         return out.toBytes();
     }
 

@@ -1,12 +1,19 @@
 package coterie.cluster.transport;
 
 import coterie.cluster.environment.PeerListener;
+import coterie.cluster.message.MessageCodec;
+import coterie.cluster.message.MessageFields;
+import coterie.cluster.message.MessageTable;
+import coterie.cluster.message.PeerReply;
 import coterie.cluster.metadata.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.await.Await;
 import coterie.ring.ports.TestPorts;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.memory.Quota;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -26,6 +33,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 final class TransportFixture implements AutoCloseable {
 
     static final ClusterId CLUSTER = new ClusterId("00000000c07e21e0");
+    static final MessageCodec CODEC =
+            new MessageCodec(MessageTable.of(MessageTable.row(0xFF, Data.class, Data::decode)));
+
     static final NodeId N1 = new NodeId("n1");
     static final NodeId N2 = new NodeId("n2");
     static final NodeId N3 = new NodeId("n3");
@@ -89,9 +99,14 @@ final class TransportFixture implements AutoCloseable {
     }
 
     PeerTransport create(PeerSettings settings, int shards) {
+        return create(settings, CODEC, shards);
+    }
+
+    PeerTransport create(PeerSettings settings, MessageCodec codec, int shards) {
         // An event loop releases a closed port only when it next polls its sockets.
         Await.until(settings.bind() + " is free", () -> TestPorts.isFree(settings.bind().port()));
-        PeerTransport transport = PeerTransport.create(vertx, settings, shards, fatalErrors::add);
+        PeerTransport transport =
+                PeerTransport.create(vertx, settings, codec, shards, fatalErrors::add);
         transports.add(transport);
         return transport;
     }
@@ -108,5 +123,17 @@ final class TransportFixture implements AutoCloseable {
 
     static <T> T await(Future<T> future) {
         return Await.result(future.toCompletionStage().toCompletableFuture());
+    }
+
+    /** Stands for a write, whose message belongs to a module above this one. */
+    record Data(long id, Epoch epoch, int bytes) implements PeerReply {
+        @Override
+        public void encode(Output out) {
+            MessageFields.putBytes(out, new byte[bytes]);
+        }
+
+        static Data decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Data(id, epoch, MessageFields.readBytes(in).length);
+        }
     }
 }

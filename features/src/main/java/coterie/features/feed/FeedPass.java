@@ -6,7 +6,6 @@ import coterie.cluster.api.FeedCursor.ShardId;
 import coterie.cluster.api.FeedOutcome;
 import coterie.cluster.api.FeedRequest;
 import coterie.cluster.environment.Environment;
-import coterie.cluster.message.FeedPeerRequest;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.shard.Operation;
@@ -178,7 +177,7 @@ final class FeedPass extends Operation<FeedOutcome> {
         }
     }
 
-    private void onChangePage(ShardId source, PeerReply.ChangePage reply) {
+    private void onChangePage(ShardId source, FeedPeerRequest.ChangePage reply) {
         pages.put(source, reply.page());
         if (reply.isComplete() && reply.page().isIndexComplete()) {
             completeShards.add(source);

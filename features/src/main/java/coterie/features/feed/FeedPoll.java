@@ -7,7 +7,6 @@ import coterie.cluster.api.FeedRequest;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.environment.Environment;
 import coterie.cluster.environment.JobQueue;
-import coterie.cluster.message.FeedPeerRequest;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.ShardContext;
 import coterie.storage.scan.ChangeScan;

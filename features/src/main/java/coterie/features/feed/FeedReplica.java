@@ -1,6 +1,5 @@
 package coterie.features.feed;
 
-import coterie.cluster.message.FeedPeerRequest;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerReply.Reason;
 import coterie.cluster.shard.ShardContext;
@@ -69,7 +68,7 @@ public final class FeedReplica {
                                                     stamps == null
                                                             ? shard.rejection(
                                                                     stampRequest, Reason.OVERLOADED)
-                                                            : new PeerReply.StampsReply(
+                                                            : new FeedPeerRequest.StampsReply(
                                                                     stampRequest.id(),
                                                                     shard.epoch(),
                                                                     stamps)));
@@ -88,7 +87,7 @@ public final class FeedReplica {
                                 from,
                                 page == null
                                         ? shard.rejection(request, Reason.NOT_READY)
-                                        : new PeerReply.ChangePage(
+                                        : new FeedPeerRequest.ChangePage(
                                                 request.id(),
                                                 shard.epoch(),
                                                 shardCount,
@@ -167,7 +166,7 @@ public final class FeedReplica {
                 stamp ->
                         shard.reply(
                                 from,
-                                new PeerReply.StampsReply(
+                                new FeedPeerRequest.StampsReply(
                                         request.id(), shard.epoch(), List.of(stamp)));
         if (request.knownStamp() == null) {
             readStamp(key, request.isStrong(), reply);

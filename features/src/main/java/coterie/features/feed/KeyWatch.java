@@ -1,6 +1,5 @@
 package coterie.features.feed;
 
-import coterie.cluster.message.FeedPeerRequest;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.Key;

@@ -3,10 +3,10 @@ package coterie.features.scan;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.bucket.BucketProperties.Conflict;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.PeerMonitor;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.DivergedException;
@@ -89,7 +89,7 @@ final class DeletedKeyCheck extends Operation<DeletedKeyCheck.Result> {
         }
         call(
                 replica,
-                id -> new PeerRequest.Read(id, shard().epoch(), key, 1, 1, false),
+                id -> new ReplicaRead(id, shard().epoch(), key, 1, 1, false),
                 reply -> {
                     try {
                         Siblings all = merged.merge(reply.record().siblings());

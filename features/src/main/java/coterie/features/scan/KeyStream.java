@@ -5,9 +5,6 @@ import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerReply.PartitionPage;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.cluster.message.RegisterReply.Listed;
 import coterie.cluster.shard.CallFailure;
 import coterie.cluster.shard.PeerMonitor;
 import coterie.cluster.shard.ShardContext;
@@ -34,7 +31,7 @@ final class KeyStream {
     private final ListOperation listing;
     private final ShardContext shard;
     private final ListRequest request;
-    private final Deque<Listed.Entry> page = new ArrayDeque<>(0);
+    private final Deque<PartitionPage.Entry> page = new ArrayDeque<>(0);
     private @Nullable NodeId replica;
     private byte @Nullable [] resumeAfter;
     private long pageBytes;
@@ -120,7 +117,7 @@ final class KeyStream {
         return !page.isEmpty();
     }
 
-    Listed.Entry head() {
+    PartitionPage.Entry head() {
         return page.getFirst();
     }
 
@@ -223,7 +220,7 @@ final class KeyStream {
     void onPage(PartitionPage next, int number, boolean mayPause) {
         long previousBytes = pageBytes;
         pageBytes = 0;
-        for (Listed.Entry entry : next.entries()) {
+        for (PartitionPage.Entry entry : next.entries()) {
             pageBytes += ListOutcome.heapBytes(entry.key());
         }
         if (!listing.tryAddKeyBytes(pageBytes - previousBytes)) {

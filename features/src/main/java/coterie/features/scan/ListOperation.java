@@ -7,7 +7,6 @@ import coterie.cluster.api.ListRequest;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RegisterReply.Listed;
 import coterie.cluster.shard.CallFailure;
 import coterie.cluster.shard.ShardContext;
 import coterie.features.scan.DeletedKeyCheck.DisputedKey;
@@ -250,7 +249,7 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
                 resumeStreams(smallest.position());
                 return;
             }
-            Listed.Entry entry = smallest.head();
+            PartitionPage.Entry entry = smallest.head();
             boolean isListed = entry.isPresent() && !Arrays.equals(entry.key(), lastMergedKey);
             if (isListed && expandRunThatMayContain(entry.key(), smallest.group.partition)) {
                 return;

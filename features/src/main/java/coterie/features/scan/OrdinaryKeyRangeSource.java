@@ -9,7 +9,6 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.ExtraQuorum;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
-import coterie.cluster.message.RangeRow;
 import coterie.cluster.shard.ShardContext;
 import coterie.replication.quorum.ReadOperation;
 import coterie.replication.quorum.ReadPurpose;

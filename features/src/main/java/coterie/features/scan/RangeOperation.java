@@ -4,8 +4,6 @@ import coterie.cluster.api.Coverage;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.RangeOutcome;
 import coterie.cluster.api.RangeRequest;
-import coterie.cluster.message.RangeFetch;
-import coterie.cluster.message.RangeRow;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.Key;

@@ -4,7 +4,6 @@ import coterie.cluster.api.Failure;
 import coterie.cluster.api.QuorumReceipt;
 import coterie.cluster.api.RangeOutcome;
 import coterie.cluster.bucket.QuorumSpec;
-import coterie.cluster.message.RangeRow;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;

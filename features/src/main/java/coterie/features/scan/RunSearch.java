@@ -1,6 +1,5 @@
 package coterie.features.scan;
 
-import coterie.cluster.message.RangeRow;
 import coterie.ring.NodeId;
 import coterie.storage.scan.DeletedRun;
 import java.util.Arrays;

@@ -5,8 +5,6 @@ import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.PeerMonitor;
 import coterie.cluster.shard.SendWindow;
@@ -14,7 +12,9 @@ import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Freshness;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.replication.quorum.ReadReplies;
+import coterie.replication.replica.ReadReply;
 import coterie.replication.replica.Replica;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -112,9 +112,9 @@ final class ReadCheck extends Operation<Void> {
         int n = primaries.size();
         int r = quorum.resolve(n).required();
         for (NodeId node : nodes) {
-            LongFunction<PeerRequest.Read> read =
+            LongFunction<ReplicaRead> read =
                     id ->
-                            new PeerRequest.Read(
+                            new ReplicaRead(
                                     id,
                                     epoch,
                                     request.key(),
@@ -166,7 +166,7 @@ final class ReadCheck extends Operation<Void> {
         return shard().activeOperations().readCheckLimiter();
     }
 
-    private void onReply(NodeId from, PeerReply.ReadReply reply) {
+    private void onReply(NodeId from, ReadReply reply) {
         if (hasEnded()) {
             return;
         }

@@ -33,7 +33,7 @@ public final class ReadCheckLog {
     private final Map<NodeId, Long> silentInMinute = new TreeMap<>();
     private final ReadCheckSampler sampler = new ReadCheckSampler();
 
-    ReadCheckLog(LongSupplier nanoClock) {
+    public ReadCheckLog(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.originNanos = nanoClock.getAsLong();
     }

@@ -20,14 +20,10 @@ public final class ReadChecker implements RequestObserver {
     private final Replica replica;
     private final ReadCheckLog log;
 
-    public ReadChecker(ShardContext shard, Replica replica) {
+    public ReadChecker(ShardContext shard, Replica replica, ReadCheckLog log) {
         this.shard = shard;
         this.replica = replica;
-        this.log = new ReadCheckLog(shard.environment()::nanos);
-    }
-
-    public ReadCheckLog log() {
-        return log;
+        this.log = log;
     }
 
     @Override

@@ -2,10 +2,10 @@ package coterie.features.strong;
 
 import coterie.cluster.api.Failure;
 import coterie.cluster.environment.Backoff;
-import coterie.cluster.register.AcceptorReply;
-import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.RegisterOperation;
 import coterie.cluster.shard.ShardContext;
+import coterie.features.strong.register.AcceptorReply;
+import coterie.features.strong.register.AcceptorRequest;
 import coterie.features.strong.replica.StoredRegister;
 import coterie.features.strong.replica.StrongPlacement;
 import coterie.features.strong.replica.StrongReplica;

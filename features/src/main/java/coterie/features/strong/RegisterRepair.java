@@ -1,16 +1,16 @@
 package coterie.features.strong;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.register.Acceptor;
-import coterie.cluster.register.AcceptorReply;
-import coterie.cluster.register.AcceptorRequest;
-import coterie.cluster.register.AcceptorSet;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.RegisterOperation;
 import coterie.cluster.register.RegisterState;
 import coterie.cluster.shard.CorruptKeys;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Health;
+import coterie.features.strong.register.Acceptor;
+import coterie.features.strong.register.AcceptorReply;
+import coterie.features.strong.register.AcceptorRequest;
+import coterie.features.strong.register.AcceptorSet;
 import coterie.features.strong.replica.StoredAcceptors;
 import coterie.features.strong.replica.StrongPlacement;
 import coterie.features.strong.replica.StrongReplica;

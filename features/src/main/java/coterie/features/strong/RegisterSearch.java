@@ -1,10 +1,10 @@
 package coterie.features.strong;
 
 import coterie.cluster.environment.TaskGroup;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.RegisterRequest;
 import coterie.cluster.shard.PeerCall;
 import coterie.cluster.shard.ShardContext;
+import coterie.features.strong.register.RegisterReply;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.RegisterDigests;
 import coterie.features.strong.replica.RegisterTrees;
 import coterie.ring.HashRange;

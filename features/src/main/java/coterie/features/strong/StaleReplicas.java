@@ -2,11 +2,11 @@ package coterie.features.strong;
 
 import coterie.cluster.environment.Backoff;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RegisterRequest;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.shard.PeerCall;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Lag;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StrongPlacement;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

@@ -8,9 +8,6 @@ import coterie.cluster.api.StrongRequest;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerReply.Reason;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.register.Proposal;
 import coterie.cluster.register.RegisterOperation;
 import coterie.cluster.register.RegisterResult;
 import coterie.cluster.register.Version;
@@ -18,6 +15,9 @@ import coterie.cluster.shard.ForwardedRequests;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.shard.Tracer;
 import coterie.features.strong.lock.LockName;
+import coterie.features.strong.register.Proposal;
+import coterie.features.strong.register.RegisterReply;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StrongPlacement;
 import coterie.features.strong.transaction.TransactionCleanup;
 import coterie.ring.Key;
@@ -60,7 +60,7 @@ final class StrongCoordinator {
         this.queues = new KeyQueues(shard.environment(), cleanup, this::proposeLocally);
         this.turns = new RegionTurns(shard.environment(), queues::propose);
         this.selector = new ProposerSelector(shard);
-        this.forwarded = new ForwardedRequests(shard);
+        this.forwarded = new ForwardedRequests(shard, RegisterRequest.MESSAGES);
     }
 
     void execute(StrongRequest request, Consumer<StrongOutcome> listener) {

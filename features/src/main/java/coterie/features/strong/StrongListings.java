@@ -5,17 +5,17 @@ import coterie.cluster.api.ListRequest;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.StrongRequest;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerReply.PartitionPage;
 import coterie.cluster.message.PeerReply.Reason;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.cluster.message.RegisterReply.Listed;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.message.RegisterRequest.ListRegisters;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.PartitionState;
 import coterie.cluster.register.Register;
 import coterie.cluster.register.RegisterState;
 import coterie.cluster.shard.ShardContext;
+import coterie.features.scan.ListPartitions;
+import coterie.features.scan.PartitionPage;
+import coterie.features.strong.register.RegisterReply.Listed;
+import coterie.features.strong.register.RegisterRequest;
+import coterie.features.strong.register.RegisterRequest.ListRegisters;
 import coterie.features.strong.replica.MaintenanceListener;
 import coterie.features.strong.replica.StoredAcceptors;
 import coterie.features.strong.replica.StoredRegister;
@@ -121,7 +121,7 @@ record StrongListings(
     }
 
     /** A key that a transaction is creating or deleting, and its place in the reply. */
-    private record Intent(Key key, int page, List<Listed.Entry> entries, int index) {}
+    private record Intent(Key key, int page, List<PartitionPage.Entry> entries, int index) {}
 
     /** The pages of one reply. */
     private final class Pages {
@@ -142,10 +142,10 @@ record StrongListings(
 
         private PartitionPage decode(
                 PartitionState partition, Page<RangeEntry<RegisterRow>, byte[]> page) {
-            List<Listed.Entry> entries = new ArrayList<>(page.entries().size());
+            List<PartitionPage.Entry> entries = new ArrayList<>(page.entries().size());
             for (RangeEntry<RegisterRow> entry : page.entries()) {
                 if (!(entry instanceof RangeEntry.Stored<RegisterRow> row)) {
-                    entries.add(Listed.Entry.endOfRun(entry.key().bytes()));
+                    entries.add(PartitionPage.Entry.endOfRun(entry.key().bytes()));
                     continue;
                 }
                 StoredRegister stored = StoredRegister.decodeIfIntact(row.value(), partition);
@@ -161,7 +161,7 @@ record StrongListings(
                     intents.add(new Intent(entry.key(), pages.size(), entries, entries.size()));
                 }
                 entries.add(
-                        new Listed.Entry(
+                        new PartitionPage.Entry(
                                 entry.key().bytes(),
                                 isObsolete ? Ballot.NONE : register.ballot(),
                                 !isObsolete && isLive(register.state())));
@@ -198,10 +198,12 @@ record StrongListings(
             if (outcome instanceof Failure) {
                 pages.set(intent.page(), PartitionPage.rejected(Reason.NOT_READY));
             }
-            Listed.Entry entry = intent.entries().get(intent.index());
+            PartitionPage.Entry entry = intent.entries().get(intent.index());
             boolean isPresent = outcome instanceof StrongOutcome.Found;
             intent.entries()
-                    .set(intent.index(), new Listed.Entry(entry.key(), entry.ballot(), isPresent));
+                    .set(
+                            intent.index(),
+                            new PartitionPage.Entry(entry.key(), entry.ballot(), isPresent));
         }
     }
 }

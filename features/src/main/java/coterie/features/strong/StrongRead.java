@@ -2,13 +2,13 @@ package coterie.features.strong;
 
 import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.api.RequestTrace;
-import coterie.cluster.register.AcceptorReply;
-import coterie.cluster.register.AcceptorRequest;
-import coterie.cluster.register.AcceptorSet;
-import coterie.cluster.register.Proposal;
-import coterie.cluster.register.QuorumRead;
 import coterie.cluster.register.Version;
 import coterie.cluster.shard.ShardContext;
+import coterie.features.strong.register.AcceptorReply;
+import coterie.features.strong.register.AcceptorRequest;
+import coterie.features.strong.register.AcceptorSet;
+import coterie.features.strong.register.Proposal;
+import coterie.features.strong.register.QuorumRead;
 import coterie.features.strong.replica.StrongPlacement;
 import coterie.features.strong.replica.StrongReplica;
 import coterie.ring.Key;

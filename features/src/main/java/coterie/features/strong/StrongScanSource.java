@@ -10,15 +10,16 @@ import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerReply.Reason;
-import coterie.cluster.message.PeerRequest.ReadRange;
-import coterie.cluster.message.RangeRow;
-import coterie.cluster.register.Acceptor;
-import coterie.cluster.register.AcceptorReply;
-import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.PartitionState;
 import coterie.cluster.shard.ShardContext;
 import coterie.features.scan.ListingSource;
+import coterie.features.scan.RangePage;
+import coterie.features.scan.RangeRow;
 import coterie.features.scan.RangeSource;
+import coterie.features.scan.ReadRange;
+import coterie.features.strong.register.Acceptor;
+import coterie.features.strong.register.AcceptorReply;
+import coterie.features.strong.register.AcceptorRequest;
 import coterie.features.strong.replica.MaintenanceListener;
 import coterie.features.strong.replica.StoredAcceptors;
 import coterie.features.strong.replica.StoredRegister;
@@ -164,7 +165,7 @@ record StrongScanSource(
                             (key, row) ->
                                     toRangeRow(key, acceptors.load(partition, row), withValues)));
         }
-        return new PeerReply.RangePage(
+        return new RangePage(
                 request.id(), shard.epoch(), rows, scanResult.page().resumeAfter() != null, true);
     }
 

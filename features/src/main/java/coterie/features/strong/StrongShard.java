@@ -12,10 +12,6 @@ import coterie.cluster.api.TransactionOutcome;
 import coterie.cluster.api.TransactionRequest;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.cluster.message.PeerRequest.ReadRange;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.PartitionState;
 import coterie.cluster.register.RegisterCodec;
 import coterie.cluster.shard.CorruptKeys;
@@ -24,13 +20,18 @@ import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Lag;
 import coterie.cluster.status.StrongStatus;
 import coterie.features.scan.ListOperation;
+import coterie.features.scan.ListPartitions;
 import coterie.features.scan.RangeOperation;
+import coterie.features.scan.ReadRange;
+import coterie.features.strong.register.AcceptorRequest;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.DiskIdAssignment;
 import coterie.features.strong.replica.MaintenanceListener;
 import coterie.features.strong.replica.StrongPlacement;
 import coterie.features.strong.replica.StrongReplica;
 import coterie.features.strong.transaction.TransactionEnvironment;
 import coterie.features.strong.transaction.Transactions;
+import coterie.replication.StrongKeyDamage;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -49,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * The entry point for one shard's strong keys. It creates their components, and dispatches each
  * request to the responsible one.
  */
-public final class StrongShard {
+public final class StrongShard implements StrongKeyDamage {
 
     private final ShardContext shard;
     private final StrongReplica replica;
@@ -326,6 +327,7 @@ public final class StrongShard {
     }
 
     /** Schedules a sweep of a register that has failed its checksum. */
+    @Override
     public void repairCorruptRegister(Key key) {
         sweeps.markDirty(shard.rings().partitionOf(key), key);
         sweeps.scheduleRound();
@@ -339,6 +341,7 @@ public final class StrongShard {
     /**
      * Counts the keys and partitions that wait for a quorum, a repair or a catch-up. Thread-safe.
      */
+    @Override
     public StrongStatus status() {
         return new StrongStatus(
                 proposers.waitingKeyCount(),
@@ -407,6 +410,7 @@ public final class StrongShard {
     }
 
     /** The corrupt registers that only an accepted loss makes available again. */
+    @Override
     public CorruptKeys lostRegisters() {
         return repair.lost();
     }

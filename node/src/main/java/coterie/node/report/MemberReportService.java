@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.api.ReportService;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest.ReportRequest;
 import coterie.cluster.shard.PeerCall;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.NodeId;
@@ -69,7 +68,7 @@ public final class MemberReportService implements ReportService {
     private PeerReply reply(NodeId to, long id, Report report) {
         boolean fits = to.equals(shard.self()) || report.text().getBytes(UTF_8).length <= MAX_BYTES;
         return report.state() == ReplicaState.OK && fits
-                ? new PeerReply.ReportReply(id, shard.epoch(), report.text())
+                ? new ReportRequest.ReportReply(id, shard.epoch(), report.text())
                 : new PeerReply.Refused(id, shard.epoch(), PeerReply.Reason.UNSUPPORTED);
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.metadata.Command.Damaged.SingleCopies;
 import coterie.cluster.testkit.TestMetadata;
-import coterie.node.testkit.ScriptedCluster;
+import coterie.cluster.testkit.TestRings;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -23,7 +23,7 @@ class RangeLossesTest {
     private static final PartitionId PARTITION = PartitionId.of(1);
     private static final int NO_OWN_N = Integer.MAX_VALUE;
 
-    private ClusterMetadata state = TestMetadata.of(ScriptedCluster.ringOf(3, 4));
+    private ClusterMetadata state = TestMetadata.of(TestRings.ringOf(3, 4));
 
     private void apply(Command command) {
         CommandResult result = state.apply(command);

@@ -9,7 +9,7 @@ import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.MetadataCodec;
-import coterie.node.testkit.ScriptedCluster;
+import coterie.cluster.testkit.TestRings;
 import coterie.ring.Epoch;
 import coterie.storage.binary.MalformedException;
 import java.util.EnumSet;
@@ -29,7 +29,7 @@ class StrictDefaultTest {
     /** Passes every command and state through the codec. */
     private static ClusterMetadata after(Command... commands) throws MalformedException {
         ClusterMetadata state =
-                StoredMetadata.atBootstrap(ClusterMetadata.initial(ScriptedCluster.ringOf(3, 4)))
+                StoredMetadata.atBootstrap(ClusterMetadata.initial(TestRings.ringOf(3, 4)))
                         .upgradedTo(ClusterVersion.V0_9);
         for (Command command : commands) {
             assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command)))

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.ClusterVersion;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.update.Slot;
@@ -25,7 +26,7 @@ class WaitingShardTest {
     private static final Siblings VALUE = ShardFixture.siblingsWithCounter(1);
 
     private final ScriptedCluster cluster =
-            new ScriptedCluster(ScriptedCluster.ringOf(3, 4), ClusterVersion.PREVIOUS, true);
+            new ScriptedCluster(TestRings.ringOf(3, 4), ClusterVersion.PREVIOUS, true);
 
     @BeforeEach
     void verifyTheNewCluster() {

@@ -10,7 +10,7 @@ import coterie.cluster.metadata.CommandResult;
 import coterie.cluster.shard.Claim.Damage;
 import coterie.cluster.shard.Claim.Evidence;
 import coterie.cluster.testkit.TestMetadata;
-import coterie.node.testkit.ScriptedCluster;
+import coterie.cluster.testkit.TestRings;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ClaimTest {
     private static final String BUCKET = "b";
-    private static final Ring RING = ScriptedCluster.ringOf(3, 4);
+    private static final Ring RING = TestRings.ringOf(3, 4);
     private static final Member JOINER = Member.of(new NodeId("n4"));
 
     enum Change {

@@ -1,7 +1,7 @@
 package coterie.cluster.shard;
 
-import static coterie.node.ShardFixture.key;
-import static coterie.node.ShardFixture.siblingsWithCounter;
+import static coterie.replication.ShardFixture.key;
+import static coterie.replication.ShardFixture.siblingsWithCounter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;

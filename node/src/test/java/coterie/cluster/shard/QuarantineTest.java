@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest.Probe;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
 import coterie.ring.PartitionId;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

@@ -13,16 +13,17 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.register.Condition;
 import coterie.cluster.settings.NodeSettings;
+import coterie.cluster.testkit.TestRings;
+import coterie.features.strong.register.RegisterReply;
 import coterie.node.Node;
-import coterie.node.ShardFixture;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -151,7 +152,7 @@ class RecordMemoryUsageTest {
                 IntStream.range(2, 100)
                         .mapToObj(ShardFixture::key)
                         .filter(candidate ->
-                                ScriptedCluster.primaries(fixture.ring(), candidate, 1)
+                                TestRings.primaries(fixture.ring(), candidate, 1)
                                         .contains(ShardFixture.N2))
                         .findFirst()
                         .orElseThrow();
@@ -176,7 +177,7 @@ class RecordMemoryUsageTest {
                 IntStream.range(0, 1_000)
                         .mapToObj(ShardFixture::key)
                         .filter(candidate ->
-                                !ScriptedCluster.primaries(threeNodes.ring(), candidate, 2)
+                                !TestRings.primaries(threeNodes.ring(), candidate, 2)
                                         .contains(ShardFixture.N1))
                         .findFirst()
                         .orElseThrow();
@@ -202,13 +203,13 @@ class RecordMemoryUsageTest {
         assertThat(readOutcomes).containsExactly(Failure.Overloaded.OVERLOADED);
         usage.add(-1);
 
-        long id = threeNodes.sentTo(thirdNode, PeerRequest.Read.class).getFirst().id();
+        long id = threeNodes.sentTo(thirdNode, ReplicaRead.class).getFirst().id();
         threeNodes
                 .n1()
-                .shard()
-                .receive(
+                .context()
+                .onReply(
                         thirdNode,
-                        new PeerReply.ReadReply(
+                        new ReadReply(
                                 id, ShardFixture.EPOCH, new ReplicatedRecord(large, 2), true));
 
         assertThat(usage.isLimitReached()).isFalse();
@@ -254,9 +255,7 @@ class RecordMemoryUsageTest {
 
     private static Node primary(ScriptedCluster cluster, int position) {
         return cluster.node(
-                ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3)
-                        .get(position)
-                        .value());
+                TestRings.primaries(cluster.membership().ring(), KEY, 3).get(position).value());
     }
 
     private static void writeStrongKey(Node node) {

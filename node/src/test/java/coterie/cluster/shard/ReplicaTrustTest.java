@@ -1,13 +1,13 @@
 package coterie.cluster.shard;
 
-import static coterie.node.ShardFixture.N2;
+import static coterie.replication.ShardFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RollbackMessage;
-import coterie.node.LoneShard;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.LoneShard;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.rollback.RollbackMessage;
 import coterie.ring.Key;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.row.LossMarker;
@@ -128,11 +128,11 @@ class ReplicaTrustTest {
                 .peerListener()
                 .onMessage(
                         N2,
-                        PeerRequest.Read.requiringFullVerification(
+                        ReplicaRead.requiringFullVerification(
                                 1, cluster.membership().epoch(), key));
         cluster.advanceMillis(10);
 
         assertThat(cluster.engine("n1").pendingRepairs()).isEmpty();
-        assertThat(cluster.sentBy("n1", PeerReply.ReadReply.class).getLast().verified()).isFalse();
+        assertThat(cluster.sentBy("n1", ReadReply.class).getLast().verified()).isFalse();
     }
 }

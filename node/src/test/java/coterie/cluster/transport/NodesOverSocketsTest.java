@@ -18,6 +18,7 @@ import coterie.cluster.settings.NodeSettings;
 import coterie.cluster.testkit.TestMetadata;
 import coterie.cluster.transport.status.PeerStatus;
 import coterie.node.Node;
+import coterie.node.PeerProtocols;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -57,7 +58,8 @@ class NodesOverSocketsTest {
     private record StartedNode(Node node, PeerTransport transport) {}
 
     private StartedNode start(NodeId self) throws Exception {
-        PeerTransport transport = fixture.create(fixture.settings(self), SHARDS);
+        PeerTransport transport =
+                fixture.create(fixture.settings(self), PeerProtocols.CODEC, SHARDS);
         List<ShardDependencies> parts = new ArrayList<>();
         for (ShardLoop shard : transport.shards()) {
             BlockingQueue<StorageEngine> engines = new LinkedBlockingQueue<>();

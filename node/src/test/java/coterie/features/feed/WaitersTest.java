@@ -3,7 +3,7 @@ package coterie.features.feed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.testkit.FakeEnvironment;
-import coterie.node.LoneShard;
+import coterie.replication.LoneShard;
 import coterie.ring.NodeId;
 import coterie.storage.memory.Quota;
 import coterie.storage.row.Stamp;

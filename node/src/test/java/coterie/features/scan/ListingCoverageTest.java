@@ -13,10 +13,11 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.bucket.ReplicaCount.Symbolic;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.PeerRequest.ListPartitions;
 import coterie.cluster.metadata.Command;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -69,7 +70,7 @@ class ListingCoverageTest {
     }
 
     private List<String> replicasOf(Key key) {
-        return ScriptedCluster.primaries(cluster.membership().ring(), key, 5).stream()
+        return TestRings.primaries(cluster.membership().ring(), key, 5).stream()
                 .map(NodeId::value)
                 .toList();
     }
@@ -260,8 +261,7 @@ class ListingCoverageTest {
     private void dropScansTo(String node) {
         cluster.setMessageFilter((to, message) ->
                 !to.value().equals(node)
-                        || !(message instanceof ListPartitions
-                                || message instanceof PeerRequest.ReadRange));
+                        || !(message instanceof ListPartitions || message instanceof ReadRange));
     }
 
     @Test
@@ -291,7 +291,7 @@ class ListingCoverageTest {
     void replicaThatFailsAfterItsPageFailsNoRequest() {
         store(KEY, VALUE, 3, 1, 2);
         cluster.setMessageFilter((to, message) ->
-                !(message instanceof PeerRequest.Read) || !to.value().equals(replicas.getFirst()));
+                !(message instanceof ReplicaRead) || !to.value().equals(replicas.getFirst()));
 
         ListOutcome.Listed page = list(null, null);
         assertThat(page.keys()).hasSize(1);
@@ -307,7 +307,7 @@ class ListingCoverageTest {
         store(KEY, DELETED, 3, 0, 1);
         store(KEY, VALUE, 3, 2);
         cluster.setMessageFilter((to, message) ->
-                !(message instanceof PeerRequest.Read) || !to.value().equals(replicas.getFirst()));
+                !(message instanceof ReplicaRead) || !to.value().equals(replicas.getFirst()));
 
         assertThat(list(null, null, null, 9)).isEqualTo(new ListOutcome.Listed(List.of(), null));
     }
@@ -318,7 +318,7 @@ class ListingCoverageTest {
         store(KEY, VALUE, 3, 0, 1, 2);
         store(later, DELETED, 3, 0, 1);
         store(later, VALUE, 3, 2);
-        cluster.setMessageFilter((_, message) -> !(message instanceof PeerRequest.Read));
+        cluster.setMessageFilter((_, message) -> !(message instanceof ReplicaRead));
 
         ListOutcome.Listed page = (ListOutcome.Listed) list(null, null, null, 9);
 
@@ -332,7 +332,7 @@ class ListingCoverageTest {
     void ringChangeDuringTheCheckRestartsThePage() {
         store(KEY, VALUE, 3, 0);
         store(KEY, DELETED, 3, 1, 2);
-        cluster.setMessageFilter((_, message) -> !(message instanceof PeerRequest.Read));
+        cluster.setMessageFilter((_, message) -> !(message instanceof ReplicaRead));
         ListRequest request = new ListRequest("b", new byte[0], null, 9, timeoutNanos);
 
         ListOutcome outcome =

@@ -8,11 +8,11 @@ import coterie.cluster.api.ListRequest;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.PeerRequest.ListPartitions;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.ClusterVersion;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Key;
 import coterie.ring.property.Property;
 import coterie.storage.PendingRepairChange;
@@ -220,9 +220,7 @@ class ListingTest {
         for (int i = 0; i < KEYS.size(); i++) {
             Key key = KEYS.get(i);
             String holder =
-                    ScriptedCluster.primaries(cluster.membership().ring(), key, 1)
-                            .getFirst()
-                            .value();
+                    TestRings.primaries(cluster.membership().ring(), key, 1).getFirst().value();
             cluster.store(holder, key, ShardFixture.siblingsWithCounter(i + 1), 1);
         }
 

@@ -7,10 +7,10 @@ import coterie.cluster.api.Coverage;
 import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.cluster.testkit.Frames;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
+import coterie.node.PeerProtocols;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.property.Property;
@@ -51,7 +51,7 @@ class SharedListingTest {
     }
 
     private static void store(ScriptedCluster cluster, Key key, Siblings siblings, int skipped) {
-        List<NodeId> replicas = ScriptedCluster.primaries(cluster.membership().ring(), key, 3);
+        List<NodeId> replicas = TestRings.primaries(cluster.membership().ring(), key, 3);
         for (int i = 0; i < replicas.size(); i++) {
             if (i != skipped) {
                 cluster.store(replicas.get(i).value(), key, siblings, 3);
@@ -179,6 +179,6 @@ class SharedListingTest {
         assertThat(names(firstPage(cluster, "b", ListRequest.MAX_LIMIT))).isEqualTo(names);
         assertThat(cluster.sentBy("n1", ListPartitions.Pages.class))
                 .hasSizeGreaterThan(1)
-                .allMatch(reply -> Frames.encode(reply).length < 1 << 20);
+                .allMatch(reply -> PeerProtocols.CODEC.toBytes(reply).length < 1 << 20);
     }
 }

@@ -11,15 +11,15 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.status.Freshness;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.cluster.status.ReadCheckReport;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.replication.quorum.ReadReplies;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.update.CoordinatedWrite;
@@ -133,7 +133,7 @@ class ReadCheckTest {
         List<Boolean> matches = new ArrayList<>();
         write("v".repeat(ReadReplies.MIN_RECORD_BYTES_FOR_DIGEST));
         cluster.setMessageFilter((to, message) ->
-                message instanceof PeerReply.ReadReply reply
+                message instanceof ReadReply reply
                         ? matches.add(reply.matchesDigest())
                         : !(to.value().equals("n3") && message instanceof WriteRequest.Replicate));
         var _ = read(get(1, Quorum.Kind.SLOPPY));

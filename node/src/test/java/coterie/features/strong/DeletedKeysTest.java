@@ -9,12 +9,12 @@ import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
 import coterie.cluster.api.RangeOutcome;
 import coterie.cluster.api.RangeRequest;
-import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.cluster.message.RegisterReply.Listed;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.message.RegisterRequest.ListRegisters;
+import coterie.features.scan.ListPartitions;
+import coterie.features.scan.RangePage;
+import coterie.features.strong.register.RegisterReply.Listed;
+import coterie.features.strong.register.RegisterRequest;
+import coterie.features.strong.register.RegisterRequest.ListRegisters;
 import coterie.node.Node;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Key;
@@ -180,9 +180,9 @@ class DeletedKeysTest {
         cluster.store(name(1_234), 3, null, cluster.primaryA);
 
         assertThat(cluster.readValuesWithout(cluster.primaryC, cluster.primaryA)).isEmpty();
-        assertThat(cluster.nodes.sentBy(cluster.primaryB, PeerReply.RangePage.class))
+        assertThat(cluster.nodes.sentBy(cluster.primaryB, RangePage.class))
                 .hasSizeLessThanOrEqualTo(6)
-                .flatMap(PeerReply.RangePage::rows)
+                .flatMap(RangePage::rows)
                 .hasSizeLessThan(100);
         assertThat(cluster.readValuesWithout(cluster.primaryA, cluster.primaryC)).isEmpty();
     }

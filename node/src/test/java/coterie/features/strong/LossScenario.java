@@ -19,13 +19,13 @@ import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.status.Losses;
+import coterie.cluster.testkit.TestRings;
 import coterie.features.scan.PrefixDelete;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.repair.IsCopied;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.Key;
@@ -59,7 +59,7 @@ abstract class LossScenario {
         cluster = new ScriptedCluster(3, 4, version);
         partition = cluster.membership().ring().partitioner().of(KEY);
         nodes =
-                ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3).stream()
+                TestRings.primaries(cluster.membership().ring(), KEY, 3).stream()
                         .map(NodeId::value)
                         .toList();
         owner = nodes.getFirst();
@@ -256,10 +256,9 @@ abstract class LossScenario {
                 .peerListener()
                 .onMessage(
                         ScriptedCluster.id(nodes.getLast()),
-                        new PeerRequest.IsCopied(
-                                0, cluster.membership().epoch(), partition, "b@", 0));
+                        new IsCopied(0, cluster.membership().epoch(), partition, "b@", 0));
         cluster.advanceMillis(10);
-        return cluster.sentBy(owner, PeerReply.Copied.class).getLast().isCopied();
+        return cluster.sentBy(owner, IsCopied.Copied.class).getLast().isCopied();
     }
 
     void lose(String what, int n) throws IOException {

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.RollbackMessage;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.status.Losses;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.replication.repair.LossAcceptance;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.rollback.RollbackMessage;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;

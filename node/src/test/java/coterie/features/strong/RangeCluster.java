@@ -9,15 +9,16 @@ import coterie.cluster.api.RangeOutcome;
 import coterie.cluster.api.RangeRequest;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerReply.RangePage;
-import coterie.cluster.message.PeerRequest.ReadRange;
-import coterie.cluster.message.RangeFetch;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.RecentWrites;
 import coterie.cluster.register.RegisterState;
 import coterie.cluster.register.Version;
+import coterie.cluster.testkit.TestRings;
+import coterie.features.scan.RangeFetch;
+import coterie.features.scan.RangePage;
+import coterie.features.scan.ReadRange;
+import coterie.features.strong.register.AcceptorRequest;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -83,9 +84,7 @@ public final class RangeCluster {
     }
 
     String replica(int index) {
-        return ScriptedCluster.possibleReplicas(nodes.membership().ring(), key(""))
-                .get(index)
-                .value();
+        return TestRings.possibleReplicas(nodes.membership().ring(), key("")).get(index).value();
     }
 
     static Key key(String name) {

@@ -1,9 +1,9 @@
 package coterie.features.strong;
 
 import coterie.cluster.api.StrongOutcome;
-import coterie.cluster.message.PeerReply.RangePage;
-import coterie.cluster.message.RangeRow;
 import coterie.cluster.register.Register;
+import coterie.features.scan.RangePage;
+import coterie.features.scan.RangeRow;
 import coterie.features.strong.replica.StoredRegister;
 import coterie.ring.Key;
 import coterie.storage.StorageEngine;

@@ -8,13 +8,13 @@ import coterie.cluster.api.RangeRequest;
 import coterie.cluster.api.StrongRequest;
 import coterie.cluster.api.TransactionOutcome;
 import coterie.cluster.api.TransactionRequest;
-import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.cluster.message.PeerRequest.ReadRange;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.Condition;
+import coterie.features.scan.ListPartitions;
+import coterie.features.scan.RangePage;
+import coterie.features.scan.ReadRange;
+import coterie.features.strong.register.AcceptorRequest;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.storage.scan.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
@@ -313,10 +313,7 @@ class RangeReadTest {
         assertThat(
                         Stream.of(cluster.primaryB, cluster.primaryC)
                                 .flatMap(node ->
-                                        cluster
-                                                .nodes
-                                                .sentBy(node, PeerReply.RangePage.class)
-                                                .stream()))
+                                        cluster.nodes.sentBy(node, RangePage.class).stream()))
                 .as("pages count the uncompressed size")
                 .isNotEmpty()
                 .allMatch(page -> page.rows().size() <= 2);

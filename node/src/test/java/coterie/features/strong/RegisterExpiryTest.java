@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.StrongRequest;
-import coterie.cluster.message.RegisterRequest;
 import coterie.cluster.register.Condition;
 import coterie.cluster.shard.ExpiryLoop;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StoredRegister;
 import coterie.node.testkit.ScriptedCluster;
 import java.util.List;

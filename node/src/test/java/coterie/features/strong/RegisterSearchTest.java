@@ -7,18 +7,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.MessageCodec;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.Intent;
 import coterie.cluster.register.Receipts;
 import coterie.cluster.register.RegisterState;
 import coterie.cluster.register.Version;
 import coterie.cluster.status.Lag;
+import coterie.features.strong.register.AcceptorRequest;
+import coterie.features.strong.register.RegisterReply;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StoredRegister;
 import coterie.features.strong.transaction.TransactionCleanup;
+import coterie.node.PeerProtocols;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Key;
 import coterie.storage.binary.Output;
@@ -91,7 +91,7 @@ class RegisterSearchTest {
                 .flatMap(node -> cluster.sentBy(node, Message.class).stream())
                 .filter(message ->
                         message instanceof RegisterRequest<?> || message instanceof RegisterReply)
-                .forEach(message -> MessageCodec.encode(message, sent));
+                .forEach(message -> PeerProtocols.CODEC.encode(message, sent));
         return sent.size();
     }
 

@@ -5,10 +5,10 @@ import static coterie.features.strong.StrongScriptedCluster.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.message.RollbackMessage.PositionReport;
-import coterie.cluster.message.RollbackMessage.WitnessRequest;
+import coterie.cluster.message.PositionReport;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.RingChange;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
 import coterie.cluster.shard.CorruptKeys;
-import coterie.node.ShardFixture;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.Key;
 import coterie.storage.scan.ShardTable;

@@ -13,12 +13,13 @@ import coterie.cluster.api.StrongOutcome.Found;
 import coterie.cluster.api.StrongRequest;
 import coterie.cluster.api.StrongRequest.Change;
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.Condition;
 import coterie.cluster.register.FencingToken;
 import coterie.cluster.register.Version;
+import coterie.cluster.testkit.TestRings;
+import coterie.features.strong.register.AcceptorRequest;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -182,7 +183,7 @@ class StrongKeysTest {
     @Test
     void readsAndWritesFailWithoutAMajority() {
         List<String> primaries =
-                ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3).stream()
+                TestRings.primaries(cluster.membership().ring(), KEY, 3).stream()
                         .map(NodeId::value)
                         .toList();
         put(primaries.getFirst(), Condition.Always.ALWAYS, "kept");

@@ -9,9 +9,9 @@ import static coterie.features.strong.StrongScriptedCluster.unconditionalWrite;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RegisterRequest;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.status.Lag;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StoredRegister;
 import coterie.node.testkit.ScriptedCluster;
 import java.util.ArrayList;

@@ -15,14 +15,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.StrongOutcome;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.register.Register;
 import coterie.cluster.status.StrongStatus;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StoredRegister;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.replication.repair.LossAcceptance;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.RingChange;

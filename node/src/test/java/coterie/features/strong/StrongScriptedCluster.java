@@ -10,6 +10,7 @@ import coterie.cluster.api.StrongRequest;
 import coterie.cluster.api.StrongRequest.Change;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.register.Condition;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -118,7 +119,7 @@ public final class StrongScriptedCluster {
 
     /** The key's primaries, its usual proposer first. */
     static List<String> primaries(ScriptedCluster cluster, String key) {
-        return ScriptedCluster.primaries(cluster.membership().ring(), key(key), 3).stream()
+        return TestRings.primaries(cluster.membership().ring(), key(key), 3).stream()
                 .map(NodeId::value)
                 .toList();
     }

@@ -5,8 +5,8 @@ import static coterie.features.strong.StrongScriptedCluster.registerRows;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.bucket.BucketProperties;
-import coterie.cluster.message.RegisterRequest;
 import coterie.cluster.metadata.Command;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.node.testkit.ScriptedCluster;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -20,13 +20,14 @@ import coterie.cluster.api.TransactionRequest;
 import coterie.cluster.api.TransactionRequest.Part;
 import coterie.cluster.environment.Event;
 import coterie.cluster.environment.RetentionClock;
-import coterie.cluster.message.RegisterRequest;
 import coterie.cluster.register.Condition;
 import coterie.cluster.register.FencingToken;
 import coterie.cluster.register.Intent;
 import coterie.cluster.register.RegisterState;
 import coterie.cluster.register.Version;
 import coterie.cluster.shard.RecordMemoryPressure;
+import coterie.cluster.testkit.TestRings;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StoredRegister;
 import coterie.features.strong.transaction.TransactionCleanup;
 import coterie.features.strong.transaction.Transactions;
@@ -111,8 +112,7 @@ class TransactionsTest {
         return IntStream.range(0, 100)
                 .mapToObj(i -> prefix + i)
                 .filter(name ->
-                        !ScriptedCluster.possibleReplicas(
-                                        cluster.membership().ring(), keyOf.apply(name))
+                        !TestRings.possibleReplicas(cluster.membership().ring(), keyOf.apply(name))
                                 .getFirst()
                                 .equals(ScriptedCluster.id("n1")))
                 .findFirst()

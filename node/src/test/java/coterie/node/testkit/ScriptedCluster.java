@@ -1,5 +1,7 @@
 package coterie.node.testkit;
 
+import static coterie.cluster.testkit.TestRings.ringOf;
+
 import coterie.cluster.environment.Event;
 import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.membership.DiskRegistry;
@@ -25,7 +27,6 @@ import coterie.node.Node;
 import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.rollback.RunHistory;
 import coterie.ring.Epoch;
-import coterie.ring.IncomingReplica;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -61,7 +62,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 
 /**
  * A test cluster of real single-shard nodes in virtual time. It has no voters and no leader; the
@@ -122,13 +122,6 @@ public final class ScriptedCluster {
     /** A cluster whose background work is throttled as by default. Otherwise it is unlimited. */
     public static ScriptedCluster withAdaptiveBudget(Ring ring) {
         return new ScriptedCluster(ring, ClusterVersion.LATEST, false, 0);
-    }
-
-    /** A ring of equal members, which are named n1, n2 and so on. */
-    public static Ring ringOf(int nodes, int partitions) {
-        return Ring.initial(
-                IntStream.rangeClosed(1, nodes).mapToObj(i -> Member.of(id("n" + i))).toList(),
-                partitions);
     }
 
     public static NodeId id(String name) {
@@ -576,16 +569,6 @@ public final class ScriptedCluster {
 
     public boolean hasRecord(NodeId node, Key key) {
         return readLocal(node.value(), key) instanceof RecordLookup.Found;
-    }
-
-    /** The nodes that may replicate the key in the ring, for any N, in preference order. */
-    public static List<NodeId> possibleReplicas(Ring ring, Key key) {
-        return primaries(ring, key, IncomingReplica.MAX_REPLICAS);
-    }
-
-    /** The first n nodes of the key's preference list. */
-    public static List<NodeId> primaries(Ring ring, Key key, int n) {
-        return ring.preferenceList(ring.partitioner().of(key), n).primaries();
     }
 
     /** The target ring of the change in progress, or the current ring if there is no change. */

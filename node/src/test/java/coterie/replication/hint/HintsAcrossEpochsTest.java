@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
 import coterie.cluster.settings.HintSettings;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -41,21 +42,18 @@ class HintsAcrossEpochsTest {
             IntStream.range(0, 1_000)
                     .mapToObj(ShardFixture::key)
                     .filter(candidate ->
-                            ScriptedCluster.possibleReplicas(newRing, candidate)
+                            TestRings.possibleReplicas(newRing, candidate)
                                     .getFirst()
                                     .equals(JOINER))
                     .filter(candidate ->
-                            ScriptedCluster.primaries(oldRing, candidate, 2)
+                            TestRings.primaries(oldRing, candidate, 2)
                                     .contains(
-                                            ScriptedCluster.possibleReplicas(newRing, candidate)
-                                                    .get(1)))
+                                            TestRings.possibleReplicas(newRing, candidate).get(1)))
                     .findFirst()
                     .orElseThrow();
 
-    private final NodeId oldFirstReplica =
-            ScriptedCluster.possibleReplicas(oldRing, key).getFirst();
-    private final String hintHolder =
-            ScriptedCluster.possibleReplicas(oldRing, key).getLast().value();
+    private final NodeId oldFirstReplica = TestRings.possibleReplicas(oldRing, key).getFirst();
+    private final String hintHolder = TestRings.possibleReplicas(oldRing, key).getLast().value();
 
     /** Takes the join to its second step, and then stores a hint for a target that is down. */
     private void switchRingAndStoreHint(NodeId target, int replicaCount) {
@@ -88,7 +86,7 @@ class HintsAcrossEpochsTest {
 
     @Test
     void reroutedHintStoredOnlyByTheJoinerSurvivesCancellation() {
-        NodeId nonReplica = ScriptedCluster.possibleReplicas(oldRing, key).get(1);
+        NodeId nonReplica = TestRings.possibleReplicas(oldRing, key).get(1);
         switchRingAndStoreHint(nonReplica, 1);
         cluster.start(nonReplica.value());
         cluster.advanceMillis(40_000);
@@ -104,7 +102,7 @@ class HintsAcrossEpochsTest {
 
     @Test
     void anExpiredHintIsNotOfferedToTheJoinerAlone() {
-        switchRingAndStoreHint(ScriptedCluster.possibleReplicas(newRing, key).get(1), 2);
+        switchRingAndStoreHint(TestRings.possibleReplicas(newRing, key).get(1), 2);
 
         cluster.jumpWallClocks(HintSettings.DEFAULT.maxAgeMillis());
         cluster.advanceMillis(40_000);

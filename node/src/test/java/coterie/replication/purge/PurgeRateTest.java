@@ -4,12 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairRequest.CollectTombstones;
-import coterie.cluster.message.RepairRequest.Phase;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.status.ReclaimKind;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.repair.RepairRequest.CollectTombstones;
+import coterie.replication.repair.RepairRequest.Phase;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
@@ -37,8 +38,7 @@ class PurgeRateTest {
     private static final long STEP_MILLIS = 50;
 
     private final ScriptedCluster cluster =
-            new ScriptedCluster(
-                    ScriptedCluster.ringOf(3, PARTITIONS), ClusterVersion.LATEST, false);
+            new ScriptedCluster(TestRings.ringOf(3, PARTITIONS), ClusterVersion.LATEST, false);
 
     PurgeRateTest() {
         cluster.advanceMillis(10_000);

@@ -15,9 +15,10 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.metadata.Command;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.StartupReads;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Key;
 import coterie.storage.scan.KeyRange;
 import coterie.storage.version.Content;
@@ -197,7 +198,7 @@ class DefaultQuorumTest {
         ScriptedCluster large = new ScriptedCluster(9, 64);
         large.advanceMillis(20_000);
         List<String> dead =
-                ScriptedCluster.primaries(large.targetRing(), KEY, 3).stream()
+                TestRings.primaries(large.targetRing(), KEY, 3).stream()
                         .map(node -> node.value())
                         .toList();
         dead.subList(0, 2).forEach(large::crash);

@@ -7,8 +7,8 @@ import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.PeerReply;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.replica.ReadReply;
 import coterie.ring.Key;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
@@ -46,15 +46,15 @@ class MapReadTest {
                                         new MapUpdate(elements, List.of(), List.of(), 1 << 20)));
         cluster.node("n1").ordinaryKeys().put(update, _ -> {});
         cluster.advanceMillis(100);
-        List<PeerReply.ReadReply> replies = new ArrayList<>();
-        cluster.setMessageFilter((_, message) ->
-                !(message instanceof PeerReply.ReadReply reply) || replies.add(reply));
+        List<ReadReply> replies = new ArrayList<>();
+        cluster.setMessageFilter(
+                (_, message) -> !(message instanceof ReadReply reply) || replies.add(reply));
 
         Siblings first = readFromAll();
 
         assertThat(first.values()).hasSize(200);
         assertThat(readFromAll().values()).isSameAs(first.values());
-        assertThat(replies).hasSize(4).allMatch(PeerReply.ReadReply::matchesDigest);
+        assertThat(replies).hasSize(4).allMatch(ReadReply::matchesDigest);
         assertThat(List.of("n1", "n2", "n3"))
                 .allMatch(node ->
                         cluster.node(node).memory().decodedMaps().used() > first.heapBytes());

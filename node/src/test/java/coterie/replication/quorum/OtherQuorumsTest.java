@@ -19,13 +19,14 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.metadata.Command;
+import coterie.cluster.testkit.TestRings;
 import coterie.features.scan.PrefixDelete;
 import coterie.node.Node;
-import coterie.node.ShardFixture;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -60,7 +61,7 @@ class OtherQuorumsTest {
 
     /** In the order of the key's preference list. */
     private final List<String> nodes =
-            ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3).stream()
+            TestRings.primaries(cluster.membership().ring(), KEY, 3).stream()
                     .map(NodeId::value)
                     .toList();
 
@@ -140,7 +141,7 @@ class OtherQuorumsTest {
     }
 
     private int readsSentBy(int node) {
-        return cluster.sentBy(nodes.get(node), PeerRequest.Read.class).size();
+        return cluster.sentBy(nodes.get(node), ReplicaRead.class).size();
     }
 
     @ParameterizedTest
@@ -165,7 +166,7 @@ class OtherQuorumsTest {
         assertThat(partialRead(write(2, write, null))).isNull();
 
         cluster.setMessageFilter((to, message) ->
-                !(message instanceof PeerRequest.Read && to.value().equals(nodes.get(1))));
+                !(message instanceof ReplicaRead && to.value().equals(nodes.get(1))));
         assertThat(partialRead(write(0, write, null))).isEqualTo(PartialRead.SOME_PRIMARIES);
 
         cluster.crash(nodes.get(1));

@@ -10,11 +10,11 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.Command;
-import coterie.node.ShardFixture;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -70,7 +70,7 @@ class ReadBeforeWriteTest {
 
         assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
         // The second read tells the replica whether it removes counts that it has missed.
-        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).hasSize(2);
+        assertThat(cluster.sentBy("n1", ReplicaRead.class)).hasSize(2);
         assertThat(cluster.sentBy("n1", WriteRequest.Replicate.class)).hasSize(2);
     }
 
@@ -85,7 +85,7 @@ class ReadBeforeWriteTest {
                                                 .withOverwrite(true))
                                 .siblingCount())
                 .isEqualTo(2);
-        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).isEmpty();
+        assertThat(cluster.sentBy("n1", ReplicaRead.class)).isEmpty();
     }
 
     @ParameterizedTest
@@ -174,6 +174,6 @@ class ReadBeforeWriteTest {
         write(put(Tombstone.TOMBSTONE));
 
         assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
-        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).hasSize(1);
+        assertThat(cluster.sentBy("n1", ReplicaRead.class)).hasSize(1);
     }
 }

@@ -11,11 +11,13 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.cluster.status.ReadCheckReport;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.Content;
@@ -34,9 +36,7 @@ class ReadCheckFaultsTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(9, 16);
     private final List<String> nodes =
-            ScriptedCluster.primaries(cluster.targetRing(), KEY, 9).stream()
-                    .map(NodeId::value)
-                    .toList();
+            TestRings.primaries(cluster.targetRing(), KEY, 9).stream().map(NodeId::value).toList();
 
     @BeforeEach
     void restartWithChecks() {
@@ -104,8 +104,8 @@ class ReadCheckFaultsTest {
 
         assertThat(read(null)).isTrue();
 
-        assertThat(cluster.sentBy(nodes.getFirst(), PeerRequest.Read.class))
-                .filteredOn(PeerRequest.Read::withHints)
+        assertThat(cluster.sentBy(nodes.getFirst(), ReplicaRead.class))
+                .filteredOn(ReplicaRead::withHints)
                 .as("the two other primaries and three fallbacks")
                 .hasSize(5);
         assertThat(count().stale() + count().unknown()).isZero();

@@ -9,9 +9,10 @@ import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.memory.Quota;
@@ -146,7 +147,7 @@ class ReadGroupTest {
     void oneHedgeServesAllKeys(String silentNode) {
         storeAll(1_000);
         cluster.setMessageFilter((to, message) ->
-                !(message instanceof PeerRequest.Read && to.value().equals(silentNode)));
+                !(message instanceof ReplicaRead && to.value().equals(silentNode)));
 
         KEYS.forEach(key -> get(key, null));
 
@@ -158,8 +159,8 @@ class ReadGroupTest {
     void aFirstKeyThatGetsNoReplyFailsAlone() {
         storeAll(10);
         Key first = KEYS.getFirst();
-        cluster.setMessageFilter((_, message) ->
-                !(message instanceof PeerRequest.Read read && read.key().equals(first)));
+        cluster.setMessageFilter(
+                (_, message) -> !(message instanceof ReplicaRead read && read.key().equals(first)));
 
         KEYS.forEach(key -> get(key, null));
         cluster.advanceMillis(TIMEOUT_MILLIS + 1);
@@ -172,7 +173,7 @@ class ReadGroupTest {
     @Test
     void withoutAQuorumEveryKeyFailsAtItsDeadline() {
         storeAll(10);
-        cluster.setMessageFilter((_, message) -> !(message instanceof PeerRequest.Read));
+        cluster.setMessageFilter((_, message) -> !(message instanceof ReplicaRead));
 
         KEYS.forEach(key -> get(key, null));
         cluster.advanceMillis(TIMEOUT_MILLIS - 1);
@@ -200,7 +201,7 @@ class ReadGroupTest {
         cluster.advanceMillis(5_000);
         for (Key key : KEYS) {
             expected.put(key, value(key, 1, bytes));
-            for (NodeId node : ScriptedCluster.primaries(cluster.membership().ring(), key, 3)) {
+            for (NodeId node : TestRings.primaries(cluster.membership().ring(), key, 3)) {
                 cluster.store(node.value(), key, expected.get(key), 3);
             }
         }
@@ -224,8 +225,8 @@ class ReadGroupTest {
                         outcome -> assertThat(outcomes.put(key, outcome)).isNull());
     }
 
-    private List<PeerRequest.Read> sentReads() {
-        return cluster.sentBy("n1", PeerRequest.Read.class);
+    private List<ReplicaRead> sentReads() {
+        return cluster.sentBy("n1", ReplicaRead.class);
     }
 
     private void assertAllKeysAreRead() {

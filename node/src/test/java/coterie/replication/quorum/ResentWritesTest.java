@@ -8,12 +8,13 @@ import coterie.cluster.api.WriteOptions;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.map.MapEntry;
@@ -48,7 +49,7 @@ class ResentWritesTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(4, 4);
     private final List<String> nodes =
-            ScriptedCluster.primaries(cluster.membership().ring(), KEY, 4).stream()
+            TestRings.primaries(cluster.membership().ring(), KEY, 4).stream()
                     .map(NodeId::value)
                     .toList();
 

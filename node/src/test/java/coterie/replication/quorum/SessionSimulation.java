@@ -13,12 +13,14 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
+import coterie.cluster.testkit.TestRings;
 import coterie.cluster.testkit.VersionPlan;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -195,13 +197,12 @@ final class SessionSimulation {
                 }
                 yield !isLost && !(isReading && fault == InjectedFault.NO_WRITE_BACK);
             }
-            case PeerReply.ReadReply reply when fault == InjectedFault.COUNTS_UNVERIFIED_REPLY -> {
+            case ReadReply reply when fault == InjectedFault.COUNTS_UNVERIFIED_REPLY -> {
                 cluster.node(to.value())
                         .peerListener()
                         .onMessage(
                                 cluster.senderOf(message),
-                                new PeerReply.ReadReply(
-                                        reply.id(), reply.epoch(), reply.record(), true));
+                                new ReadReply(reply.id(), reply.epoch(), reply.record(), true));
                 yield false;
             }
             case WriteRequest.DeliverHint _, RepairRequest<?> _ -> isRepairEnabled;
@@ -276,7 +277,7 @@ final class SessionSimulation {
         String node = randomNode();
         if (fault == InjectedFault.DELETES_WITHOUT_READ && isDelete) {
             node =
-                    ScriptedCluster.possibleReplicas(cluster.membership().ring(), key(key))
+                    TestRings.possibleReplicas(cluster.membership().ring(), key(key))
                             .getFirst()
                             .value();
             request =

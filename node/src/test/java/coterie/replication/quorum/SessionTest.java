@@ -13,12 +13,13 @@ import coterie.cluster.bucket.Quorum.Kind;
 import coterie.cluster.bucket.QuorumChange;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.MetadataCodec;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.binary.MalformedException;
@@ -44,7 +45,7 @@ class SessionTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(5, 4);
     private final List<String> preferenceList =
-            ScriptedCluster.possibleReplicas(cluster.membership().ring(), KEY).stream()
+            TestRings.possibleReplicas(cluster.membership().ring(), KEY).stream()
                     .map(NodeId::value)
                     .toList();
 

@@ -10,10 +10,11 @@ import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.WriteRequest;
-import coterie.cluster.message.WriteRequest.ReplicateGroup;
 import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.replica.WriteRequest;
+import coterie.replication.replica.WriteRequest.ReplicateGroup;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.Actor;
@@ -70,7 +71,7 @@ class WriteGroupTest {
         assertAllKeysAreWritten();
         assertThat(cluster.sentBy("n1", ReplicateGroup.class)).isNotEmpty();
         for (Key key : KEYS) {
-            List<NodeId> primaries = ScriptedCluster.primaries(cluster.membership().ring(), key, 3);
+            List<NodeId> primaries = TestRings.primaries(cluster.membership().ring(), key, 3);
             assertThat(primaries).allMatch(node -> cluster.hasRecord(node, key));
         }
     }

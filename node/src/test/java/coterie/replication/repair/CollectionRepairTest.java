@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.MessageCodec;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.node.ShardFixture;
+import coterie.node.PeerProtocols;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.binary.Output;
@@ -92,7 +90,7 @@ class CollectionRepairTest {
             cluster.sentBy(node, Message.class).stream()
                     .filter(message ->
                             message instanceof RepairRequest<?> || message instanceof RepairReply)
-                    .forEach(message -> MessageCodec.encode(message, sent));
+                    .forEach(message -> PeerProtocols.CODEC.encode(message, sent));
         }
         long rows = scannedRows() - before;
         System.out.printf(

@@ -12,13 +12,15 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerReply.Reason;
-import coterie.cluster.message.PeerRequest.ListPartitions;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.shard.Claim;
 import coterie.cluster.shard.ReplicaTrust;
-import coterie.node.LoneShard;
+import coterie.features.scan.KeyListings;
+import coterie.features.scan.ListPartitions;
+import coterie.features.scan.PartitionPage;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.LoneShard;
 import coterie.replication.replica.CorruptRecords;
 import coterie.ring.Epoch;
 import coterie.ring.PartitionId;
@@ -66,11 +68,16 @@ class LegacyLostRangesTest {
         Epoch epoch = n1.context.epoch();
 
         var start = new ListPartitions.Start(partition, null);
-        PeerReply reply =
-                n1.serve(new ListPartitions(1, epoch, false, "b", new byte[0], 1, List.of(start)));
+        List<PeerReply> replies = new ArrayList<>();
+        new KeyListings(
+                        n1.context,
+                        new ListPartitions(1, epoch, false, "b", new byte[0], 1, List.of(start)),
+                        1)
+                .serve(replies::add);
+        n1.settle();
 
-        assertThat(((ListPartitions.Pages) reply).pages())
-                .containsExactly(PeerReply.PartitionPage.rejected(reason));
+        assertThat(((ListPartitions.Pages) replies.getFirst()).pages())
+                .containsExactly(PartitionPage.rejected(reason));
     }
 
     @Test

@@ -11,12 +11,12 @@ import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.MetadataCodec;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -85,7 +85,7 @@ class MissedChangeTest {
     }
 
     private static List<NodeId> primaries(Ring ring, Key key) {
-        return ScriptedCluster.primaries(ring, key, LARGE_N);
+        return TestRings.primaries(ring, key, LARGE_N);
     }
 
     private Command continueWithout(NodeId member) {

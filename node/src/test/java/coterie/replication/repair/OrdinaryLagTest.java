@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.api.PutRequest;
 import coterie.cluster.bucket.Quorum;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.status.Lag;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -40,7 +40,7 @@ class OrdinaryLagTest {
     private static final ReplicatedRecord RECORD =
             new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3);
 
-    private ScriptedCluster cluster = start(ScriptedCluster.ringOf(3, 1));
+    private ScriptedCluster cluster = start(TestRings.ringOf(3, 1));
 
     private static ScriptedCluster start(Ring ring) {
         ScriptedCluster cluster = new ScriptedCluster(ring, ClusterVersion.LATEST, true);
@@ -137,9 +137,9 @@ class OrdinaryLagTest {
 
     @Test
     void writeReachesItsPrimaryAlthoughTheFallbackHasLostTheHint() {
-        cluster = start(ScriptedCluster.ringOf(4, 1));
+        cluster = start(TestRings.ringOf(4, 1));
         List<String> nodes =
-                ScriptedCluster.primaries(cluster.membership().ring(), KEY, 4).stream()
+                TestRings.primaries(cluster.membership().ring(), KEY, 4).stream()
                         .map(NodeId::value)
                         .toList();
         assertThat(nodes.getFirst()).isEqualTo("n1");

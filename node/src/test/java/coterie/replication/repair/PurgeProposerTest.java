@@ -1,12 +1,12 @@
 package coterie.replication.repair;
 
-import static coterie.node.ShardFixture.siblingsWithCounter;
+import static coterie.replication.ShardFixture.siblingsWithCounter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairRequest;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.replication.purge.CounterCompactorTest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -24,7 +24,7 @@ class PurgeProposerTest {
         cluster.grantClusterTime();
         Key deleted = ShardFixture.key(0);
         List<String> nodes =
-                ScriptedCluster.primaries(cluster.membership().ring(), deleted, 3).stream()
+                TestRings.primaries(cluster.membership().ring(), deleted, 3).stream()
                         .map(NodeId::value)
                         .toList();
         for (String node : nodes) {

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.Command;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.row.ReplicatedRecord;
@@ -31,7 +32,7 @@ class ReplicaCountRaiserTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(2, 1);
     private final List<NodeId> replicas =
-            ScriptedCluster.primaries(cluster.membership().ring(), KEYS.getFirst(), 2);
+            TestRings.primaries(cluster.membership().ring(), KEYS.getFirst(), 2);
     private final String first = replicas.getFirst().value();
 
     enum Obstacle {

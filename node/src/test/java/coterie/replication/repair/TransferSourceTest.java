@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.node.ShardFixture;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

@@ -3,10 +3,9 @@ package coterie.replication.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.RepairRequest.LeafVersions;
-import coterie.node.ShardFixture;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.repair.RepairRequest.LeafVersions;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;

@@ -3,11 +3,14 @@ package coterie.replication.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.node.LoneShard;
+import coterie.features.scan.KeyListings;
+import coterie.features.scan.ListPartitions;
+import coterie.features.scan.PartitionPage;
+import coterie.replication.LoneShard;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.row.PendingRepair;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,8 +30,9 @@ class UnverifiedReplicaTest {
                             PendingRepair.Reason.POSSIBLE_DATA_LOSS));
         }
 
-        PeerReply shared =
-                n1.serve(
+        List<PeerReply> replies = new ArrayList<>();
+        new KeyListings(
+                        n1.context,
                         new ListPartitions(
                                 2,
                                 n1.context.epoch(),
@@ -36,10 +40,13 @@ class UnverifiedReplicaTest {
                                 key.bucket(),
                                 new byte[0],
                                 9,
-                                List.of(new ListPartitions.Start(partition, null))));
+                                List.of(new ListPartitions.Start(partition, null))),
+                        1)
+                .serve(replies::add);
+        n1.settle();
 
-        assertThat(((ListPartitions.Pages) shared).pages())
-                .extracting(PeerReply.PartitionPage::isVerified)
+        assertThat(((ListPartitions.Pages) replies.getFirst()).pages())
+                .extracting(PartitionPage::isVerified)
                 .containsExactly(!isRefilling);
     }
 }

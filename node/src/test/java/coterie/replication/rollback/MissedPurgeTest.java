@@ -4,10 +4,10 @@ import static coterie.node.testkit.ScriptedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RollbackMessage;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.node.testkit.ScriptedCluster.DirectoryCopy;
+import coterie.replication.repair.RepairReply;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.row.ReplicatedRecord;
@@ -370,7 +370,7 @@ class MissedPurgeTest {
     void longJoinIsNoEvidence(String node) {
         joinForAWhile();
         List<String> replicas = new ArrayList<>(List.of("n1", "n2", "n3"));
-        if (ScriptedCluster.primaries(cluster.targetRing(), KEY, 3).contains(id("m1"))) {
+        if (TestRings.primaries(cluster.targetRing(), KEY, 3).contains(id("m1"))) {
             replicas.add("m1");
         }
         storeOn(replicas, DELETED);
@@ -390,7 +390,7 @@ class MissedPurgeTest {
         cluster.start("m1");
         nodes.add("m1");
         List<String> future =
-                ScriptedCluster.primaries(cluster.targetRing(), KEY, 3).stream()
+                TestRings.primaries(cluster.targetRing(), KEY, 3).stream()
                         .map(NodeId::value)
                         .toList();
         assertThat(future).contains("m1");

@@ -3,10 +3,11 @@ package coterie.replication.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.repair.RepairReply;
+import coterie.replication.repair.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -63,7 +64,7 @@ class HandoverTest {
         for (Key key : KEYS) {
             for (String node : nodes) {
                 boolean isPrimary =
-                        ScriptedCluster.primaries(ring, key, REPLICA_COUNT)
+                        TestRings.primaries(ring, key, REPLICA_COUNT)
                                 .contains(ScriptedCluster.id(node));
                 assertThat(cluster.hasRecord(ScriptedCluster.id(node), key))
                         .as("%s at %s", key, node)
@@ -141,7 +142,7 @@ class HandoverTest {
         Ring ring = cluster.membership().ring();
         int handedOver = 0;
         for (Key key : KEYS) {
-            List<NodeId> primaries = ScriptedCluster.primaries(ring, key, REPLICA_COUNT);
+            List<NodeId> primaries = TestRings.primaries(ring, key, REPLICA_COUNT);
             if (!primaries.contains(ScriptedCluster.id("n1"))) {
                 handedOver++;
                 assertThat(primaries).allMatch(primary -> cluster.hasRecord(primary, key));
@@ -187,7 +188,7 @@ class HandoverTest {
         assertThat(changed[0]).isTrue();
         assertThat(cluster.dropsLeft()).isZero();
         assertThat(cluster.hasRecord(ScriptedCluster.id("n1"), key)).isFalse();
-        assertThat(ScriptedCluster.primaries(next, key, REPLICA_COUNT))
+        assertThat(TestRings.primaries(next, key, REPLICA_COUNT))
                 .allSatisfy(node ->
                         assertThat(cluster.readLocal(node.value(), key).siblings().values())
                                 .anyMatch(sibling -> newer.values().contains(sibling)));
@@ -197,7 +198,7 @@ class HandoverTest {
     @Test
     void replacementForACorruptRecordIsKeptUntilItIsVerified() {
         Key key = KEYS.getFirst();
-        List<NodeId> replicas = ScriptedCluster.possibleReplicas(cluster.membership().ring(), key);
+        List<NodeId> replicas = TestRings.possibleReplicas(cluster.membership().ring(), key);
         String second = replicas.get(1).value();
         String last = replicas.get(2).value();
         storeEverywhere();
@@ -223,7 +224,7 @@ class HandoverTest {
     private Key keyMovedAwayFrom(String node, Ring next) {
         return KEYS.stream()
                 .filter(key ->
-                        !ScriptedCluster.primaries(next, key, REPLICA_COUNT)
+                        !TestRings.primaries(next, key, REPLICA_COUNT)
                                 .contains(ScriptedCluster.id(node)))
                 .findFirst()
                 .orElseThrow();
@@ -248,7 +249,7 @@ class HandoverTest {
 
         assertThat(fourNodes.transferStatus("n4").handoversLeft()).isZero();
         for (Key key : KEYS) {
-            assertThat(ScriptedCluster.primaries(fourNodes.targetRing(), key, REPLICA_COUNT))
+            assertThat(TestRings.primaries(fourNodes.targetRing(), key, REPLICA_COUNT))
                     .allMatch(primary -> fourNodes.hasRecord(primary, key));
             assertThat(fourNodes.hasRecord(ScriptedCluster.id("n4"), key)).isTrue();
         }
@@ -280,7 +281,7 @@ class HandoverTest {
                                 fourNodes.targetRing().partitioner().of(key),
                                 ScriptedCluster.id("n1"),
                                 PendingRepair.Reason.MISSED_HINT));
-        assertThat(ScriptedCluster.primaries(fourNodes.targetRing(), key, REPLICA_COUNT))
+        assertThat(TestRings.primaries(fourNodes.targetRing(), key, REPLICA_COUNT))
                 .anyMatch(node ->
                         !node.equals(ScriptedCluster.id("n1")) && fourNodes.hasRecord(node, key));
     }
@@ -289,7 +290,7 @@ class HandoverTest {
     private static Key keyOf(Ring ring, String node) {
         return KEYS.stream()
                 .filter(key ->
-                        ScriptedCluster.primaries(ring, key, REPLICA_COUNT)
+                        TestRings.primaries(ring, key, REPLICA_COUNT)
                                 .contains(ScriptedCluster.id(node)))
                 .findFirst()
                 .orElseThrow();
@@ -307,7 +308,7 @@ class HandoverTest {
         Key key =
                 KEYS.stream()
                         .filter(candidate ->
-                                ScriptedCluster.primaries(before, candidate, REPLICA_COUNT)
+                                TestRings.primaries(before, candidate, REPLICA_COUNT)
                                         .contains(n5()))
                         .filter(candidate ->
                                 !lastPrimary(next, candidate).equals(ScriptedCluster.id("n1")))
@@ -340,7 +341,7 @@ class HandoverTest {
         fiveNodes.reconnect(isolated.value());
         fiveNodes.advanceMillis(60_000);
         assertThat(fiveNodes.engine("n1").pendingRepairs()).isEmpty();
-        assertThat(ScriptedCluster.primaries(fiveNodes.membership().ring(), key, REPLICA_COUNT))
+        assertThat(TestRings.primaries(fiveNodes.membership().ring(), key, REPLICA_COUNT))
                 .allMatch(primary -> fiveNodes.hasRecord(primary, key));
     }
 
@@ -349,7 +350,7 @@ class HandoverTest {
     }
 
     private static NodeId lastPrimary(Ring ring, Key key) {
-        return ScriptedCluster.primaries(ring, key, REPLICA_COUNT).getLast();
+        return TestRings.primaries(ring, key, REPLICA_COUNT).getLast();
     }
 
     @Test
@@ -425,7 +426,7 @@ class HandoverTest {
         ScriptedCluster fiveNodes = new ScriptedCluster(5, PARTITIONS);
         for (int i = 0; i < KEYS.size(); i++) {
             for (NodeId node :
-                    ScriptedCluster.primaries(
+                    TestRings.primaries(
                             fiveNodes.membership().ring(), KEYS.get(i), REPLICA_COUNT)) {
                 fiveNodes.store(
                         node.value(),

@@ -2,8 +2,9 @@ package coterie.replication.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -21,7 +22,7 @@ class HandoverVerificationTest {
 
     private final Key key = ShardFixture.key(0);
     private final List<NodeId> replicas =
-            ScriptedCluster.possibleReplicas(cluster.membership().ring(), key);
+            TestRings.possibleReplicas(cluster.membership().ring(), key);
     private final String secondReplica = replicas.get(1).value();
     private final String lastReplica = replicas.get(2).value();
 
@@ -66,7 +67,7 @@ class HandoverVerificationTest {
                 .mapToObj(ShardFixture::key)
                 .filter(candidate -> !ring.partitioner().of(candidate).equals(excluded))
                 .filter(candidate ->
-                        ScriptedCluster.primaries(ring, candidate, 1).stream()
+                        TestRings.primaries(ring, candidate, 1).stream()
                                 .noneMatch(
                                         List.of(
                                                         ScriptedCluster.id(node),

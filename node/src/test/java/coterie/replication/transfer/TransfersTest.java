@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.node.ShardFixture;
+import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.repair.RepairReply;
+import coterie.replication.repair.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -47,8 +48,8 @@ class TransfersTest {
         Ring next = cluster.targetRing();
         int newReplicas = 0;
         for (Key key : KEYS) {
-            for (NodeId node : ScriptedCluster.primaries(next, key, REPLICA_COUNT)) {
-                if (!ScriptedCluster.primaries(before, key, REPLICA_COUNT).contains(node)) {
+            for (NodeId node : TestRings.primaries(next, key, REPLICA_COUNT)) {
+                if (!TestRings.primaries(before, key, REPLICA_COUNT).contains(node)) {
                     assertThat(cluster.hasRecord(node, key)).as("%s at %s", key, node).isTrue();
                     newReplicas++;
                 }
@@ -108,8 +109,7 @@ class TransfersTest {
         ScriptedCluster fourNodes = new ScriptedCluster(4, PARTITIONS);
         for (int i = 0; i < KEYS.size(); i++) {
             List<NodeId> primaries =
-                    ScriptedCluster.primaries(
-                            fourNodes.membership().ring(), KEYS.get(i), REPLICA_COUNT);
+                    TestRings.primaries(fourNodes.membership().ring(), KEYS.get(i), REPLICA_COUNT);
             NodeId holder =
                     primaries.stream().filter(n -> !n.value().equals("n2")).findFirst().get();
             fourNodes.store(
@@ -126,11 +126,9 @@ class TransfersTest {
         assertThat(fourNodes.fetchesLeft()).isZero();
         assertThat(fourNodes.count(Event.REPLICA_TRANSFER_COMPLETED)).isPositive();
         for (Key key : KEYS) {
-            for (NodeId node :
-                    ScriptedCluster.primaries(fourNodes.targetRing(), key, REPLICA_COUNT)) {
+            for (NodeId node : TestRings.primaries(fourNodes.targetRing(), key, REPLICA_COUNT)) {
                 boolean isNew =
-                        !ScriptedCluster.primaries(
-                                        fourNodes.membership().ring(), key, REPLICA_COUNT)
+                        !TestRings.primaries(fourNodes.membership().ring(), key, REPLICA_COUNT)
                                 .contains(node);
                 assertThat(!isNew || fourNodes.hasRecord(node, key))
                         .as("%s at %s", key, node)
@@ -323,7 +321,7 @@ class TransfersTest {
         cluster.advanceRingChange();
         cluster.advanceMillis(30_000);
         for (Key key : KEYS) {
-            if (ScriptedCluster.primaries(cluster.targetRing(), key, REPLICA_COUNT)
+            if (TestRings.primaries(cluster.targetRing(), key, REPLICA_COUNT)
                     .contains(ScriptedCluster.id("n4"))) {
                 assertThat(cluster.readLocal("n4", key))
                         .as("%s", key)
@@ -398,8 +396,8 @@ class TransfersTest {
                         .filter(candidate -> demotesSecondReplica(before, next, candidate))
                         .findFirst()
                         .get();
-        NodeId wiped = ScriptedCluster.possibleReplicas(before, key).getFirst();
-        NodeId demoted = ScriptedCluster.possibleReplicas(before, key).get(1);
+        NodeId wiped = TestRings.possibleReplicas(before, key).getFirst();
+        NodeId demoted = TestRings.possibleReplicas(before, key).get(1);
         fourNodes.advanceMillis(5_000);
         fourNodes.store(demoted.value(), key, ShardFixture.siblingsWithCounter(1), REPLICA_COUNT);
         fourNodes.crash(wiped.value());
@@ -428,8 +426,8 @@ class TransfersTest {
 
     /** Whether the key's second replica stops being a primary, while the first remains one. */
     private static boolean demotesSecondReplica(Ring before, Ring next, Key key) {
-        List<NodeId> oldReplicas = ScriptedCluster.possibleReplicas(before, key);
-        List<NodeId> newReplicas = ScriptedCluster.possibleReplicas(next, key);
+        List<NodeId> oldReplicas = TestRings.possibleReplicas(before, key);
+        List<NodeId> newReplicas = TestRings.possibleReplicas(next, key);
         return newReplicas.indexOf(oldReplicas.get(1)) >= REPLICA_COUNT
                 && newReplicas.indexOf(oldReplicas.getFirst()) < REPLICA_COUNT;
     }

@@ -1,8 +1,8 @@
 package coterie.replication.hint;
 
-import coterie.cluster.shard.DeliveryOperation;
 import coterie.cluster.shard.ReplicaPlacement;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.replica.DeliveryOperation;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

@@ -1,10 +1,10 @@
 package coterie.replication.hint;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.shard.DeliveryOperation;
 import coterie.cluster.shard.ReplicaPlacement;
 import coterie.cluster.shard.SendWindow;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.replica.DeliveryOperation;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

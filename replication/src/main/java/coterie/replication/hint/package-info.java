@@ -4,8 +4,8 @@
  *
  * <p>Start with {@link coterie.replication.hint.HintWriter}, {@link
  * coterie.replication.hint.HintDelivery} and {@link coterie.replication.hint.HintSession}. {@link
- * coterie.replication.hint.DroppedHintRepair} repairs a replica whose hints were lost. The package
- * does not decide which writes become hints.
+ * coterie.replication.repair.DroppedHintRepair} repairs a replica whose hints were lost. The
+ * package does not decide which writes become hints.
  */
 @NullMarked
 package coterie.replication.hint;

@@ -1,9 +1,9 @@
 package coterie.replication.purge;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.shard.ShardContext;
 import coterie.replication.purge.TombstoneCollector.Approval;
+import coterie.replication.repair.RepairRequest;
 import coterie.replication.replica.PrunedContextEntries;
 import coterie.ring.Key;
 import coterie.storage.row.RecordLookup;

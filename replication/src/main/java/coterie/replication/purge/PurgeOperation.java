@@ -2,12 +2,12 @@ package coterie.replication.purge;
 
 import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.RepairRequest.Phase;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.PendingCalls;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.repair.RepairReply;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.repair.RepairRequest.Phase;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

@@ -1,7 +1,7 @@
 package coterie.replication.purge;
 
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.repair.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.scan.Page;

@@ -1,13 +1,13 @@
 package coterie.replication.purge;
 
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.settings.RepairSettings;
 import coterie.cluster.shard.ShardContext;
 import coterie.replication.hint.HintAges;
 import coterie.replication.repair.AntiEntropy;
 import coterie.replication.repair.PartitionPeer;
+import coterie.replication.repair.RepairReply;
+import coterie.replication.repair.RepairRequest;
 import coterie.replication.repair.RepairSession;
 import coterie.replication.replica.PrunedContextEntries;
 import coterie.ring.Key;

@@ -1,9 +1,9 @@
 package coterie.replication.quorum;
 
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.row.StoredRecord;
@@ -84,12 +84,12 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
         }
     }
 
-    private PeerRequest.Read readRequest(long id) {
+    private ReplicaRead readRequest(long id) {
         int maxReplicas = StoredRecord.MAX_REPLICA_COUNT;
-        return new PeerRequest.Read(id, shard().epoch(), key, maxReplicas, maxReplicas, true);
+        return new ReplicaRead(id, shard().epoch(), key, maxReplicas, maxReplicas, true);
     }
 
-    private void onReadReply(NodeId from, PeerReply.ReadReply reply) {
+    private void onReadReply(NodeId from, ReadReply reply) {
         if (reply.verified()) {
             if (!reply.isLost()) {
                 mergedContext = mergedContext.join(reply.record().siblings().context());

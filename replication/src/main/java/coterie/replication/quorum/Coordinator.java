@@ -14,8 +14,6 @@ import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.shard.ForwardedRequests;
 import coterie.cluster.shard.PeerCall;
@@ -25,6 +23,8 @@ import coterie.cluster.shard.Tracer;
 import coterie.replication.hint.HintWriter;
 import coterie.replication.replica.PrunedContextEntries;
 import coterie.replication.replica.Replica;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -76,7 +76,7 @@ public final class Coordinator {
         this.replica = replica;
         this.prunedEntries = prunedEntries;
         this.hintWriter = new HintWriter(shard);
-        this.forwardedRequests = new ForwardedRequests(shard);
+        this.forwardedRequests = new ForwardedRequests(shard, WriteRequest.MESSAGES);
         this.observer = observer;
     }
 
@@ -418,7 +418,7 @@ public final class Coordinator {
         }
         return outcome instanceof Failure.NotReady
                 ? new PeerReply.Refused(id, shard.epoch(), PeerReply.Reason.NOT_READY)
-                : new PeerReply.ForwardReply(id, shard.epoch(), outcome);
+                : new WriteRequest.ForwardReply(id, shard.epoch(), outcome);
     }
 
     public void readReplica(
@@ -434,7 +434,7 @@ public final class Coordinator {
             Target target = Target.primary(member);
             new PeerCall(shard, member, timeoutNanos)
                     .send(
-                            id -> new PeerRequest.Read(id, shard.epoch(), key, 1, 1, true),
+                            id -> new ReplicaRead(id, shard.epoch(), key, 1, 1, true),
                             reply ->
                                     onOutcome.accept(
                                             new ReadOutcome.Read(

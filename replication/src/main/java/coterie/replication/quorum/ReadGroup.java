@@ -4,9 +4,9 @@ import coterie.cluster.api.GetRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.bucket.ExtraQuorum;
 import coterie.cluster.bucket.QuorumSpec;
-import coterie.cluster.message.PeerReply.ReadReply;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.NodeId;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.ReplicatedRecord;
@@ -112,7 +112,7 @@ final class ReadGroup {
     }
 
     private boolean accepts(GetRequest request, GroupCriteria own) {
-        return others.size() < PeerRequest.Read.MAX_OTHERS
+        return others.size() < ReplicaRead.MAX_OTHERS
                 && criteria.matches(own)
                 && Objects.equals(request.n(), first.request.n())
                 && request.kind() == first.request.kind();
@@ -134,12 +134,12 @@ final class ReadGroup {
     }
 
     /** Returns the other keys for the request to this node. */
-    List<PeerRequest.Read.OtherKey> ask(NodeId node) {
+    List<ReplicaRead.OtherKey> ask(NodeId node) {
         askedOf.put(node, List.copyOf(others));
-        List<PeerRequest.Read.OtherKey> keys = new ArrayList<>(others.size());
+        List<ReplicaRead.OtherKey> keys = new ArrayList<>(others.size());
         for (Member member : others) {
             VersionDigest digest = ReadReplies.digestIfLarge(member.request.key(), member.record);
-            keys.add(new PeerRequest.Read.OtherKey(member.request.key(), digest));
+            keys.add(new ReplicaRead.OtherKey(member.request.key(), digest));
         }
         return keys;
     }

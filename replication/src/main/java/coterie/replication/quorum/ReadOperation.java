@@ -9,13 +9,14 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.PeerMonitor;
 import coterie.cluster.shard.PendingCalls;
 import coterie.cluster.shard.ShardContext;
 import coterie.replication.quorum.ReadPolicy.WaitScope;
+import coterie.replication.replica.ReadReply;
 import coterie.replication.replica.Replica;
+import coterie.replication.replica.ReplicaRead;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Further keys can share the operation as a {@link ReadGroup}.
  */
 public final class ReadOperation extends Operation<ReadOutcome>
-        implements PendingCalls.ReplyHandler<PeerReply.ReadReply> {
+        implements PendingCalls.ReplyHandler<ReadReply> {
 
     private final Replica replica;
     private final GetRequest request;
@@ -155,7 +156,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
     /**
      * @param earlier what primaries have replied for this request, in the current ring
      */
-    void start(Map<NodeId, PeerReply.ReadReply> earlier) {
+    void start(Map<NodeId, ReadReply> earlier) {
         if (!membersBehind.isEmpty()
                 && !quorum.isSloppy()
                 && (purpose.needsQuorum() || purpose == ReadPurpose.FIND_ALL)) {
@@ -236,8 +237,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
         }
     }
 
-    private PeerRequest.Read readRequest(long id, Target target) {
-        return new PeerRequest.Read(
+    private ReplicaRead readRequest(long id, Target target) {
+        return new ReplicaRead(
                 id,
                 shard().epoch(),
                 request.key(),
@@ -249,7 +250,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 group == null ? List.of() : group.ask(target.node()));
     }
 
-    private void onLocalReply(PeerReply.ReadReply reply) {
+    private void onLocalReply(ReadReply reply) {
         if (!hasEnded()) {
             onReply(shard().self(), reply);
         }
@@ -273,12 +274,12 @@ public final class ReadOperation extends Operation<ReadOutcome>
     }
 
     @Override
-    public void onReply(NodeId from, PeerReply.ReadReply reply) {
+    public void onReply(NodeId from, ReadReply reply) {
         record(from, reply);
         advance();
     }
 
-    private void record(NodeId from, PeerReply.ReadReply reply) {
+    private void record(NodeId from, ReadReply reply) {
         if (reply.matchesDigest() && replies.isEmpty()) {
             recordFailure(from, ReplicaState.FAILED);
             return;

@@ -2,8 +2,8 @@ package coterie.replication.quorum;
 
 import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.environment.Event;
-import coterie.cluster.shard.ReplicationOperation;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.replica.ReplicationOperation;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;

@@ -1,6 +1,6 @@
 package coterie.replication.quorum;
 
-import coterie.cluster.message.PeerReply;
+import coterie.replication.replica.ReadReply;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -35,7 +35,7 @@ public final class ReadReplies {
      * @throws coterie.storage.version.DivergedException if the reply contradicts an earlier one, in
      *     which case it is not added
      */
-    void add(Target from, PeerReply.ReadReply reply) {
+    void add(Target from, ReadReply reply) {
         ReplicatedRecord record =
                 reply.matchesDigest() ? Objects.requireNonNull(firstRecord) : reply.record();
         // A LOST record is kept out of the merge, so that read repair does not copy it. The read

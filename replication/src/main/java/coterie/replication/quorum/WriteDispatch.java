@@ -7,11 +7,11 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.shard.Availability;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.PeerMonitor;
 import coterie.cluster.shard.PendingCalls;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * and the first to reply gets the write.
  */
 final class WriteDispatch extends Operation<WriteOutcome>
-        implements PendingCalls.ReplyHandler<PeerReply.ForwardReply> {
+        implements PendingCalls.ReplyHandler<WriteRequest.ForwardReply> {
 
     private final Coordinator coordinator;
     private final PeerMonitor peers;
@@ -244,7 +244,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
     }
 
     @Override
-    public void onReply(NodeId from, PeerReply.ForwardReply reply) {
+    public void onReply(NodeId from, WriteRequest.ForwardReply reply) {
         if (isPrimary
                 && reply.outcome() instanceof WriteOutcome.Written(_, _, Long millis, _, _, _)
                 && millis != null) {

@@ -4,7 +4,6 @@ import coterie.cluster.environment.Event;
 import coterie.cluster.shard.ReplicaPlacement;
 import coterie.cluster.shard.ReplicaTrust;
 import coterie.cluster.shard.ShardContext;
-import coterie.replication.hint.DroppedHintRepair;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

@@ -2,10 +2,10 @@ package coterie.replication.repair;
 
 import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.shard.ReplicationOperation;
 import coterie.replication.replica.CorruptRecords;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.ReplicationOperation;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -54,12 +54,12 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
         armDeadline();
         call(
                 peer,
-                id -> PeerRequest.Read.requiringFullVerification(id, shard().epoch(), key()),
+                id -> ReplicaRead.requiringFullVerification(id, shard().epoch(), key()),
                 remote -> shard().engine().read(key(), local -> reconcile(local, remote)),
                 _ -> finish(Outcome.FAILED));
     }
 
-    private void reconcile(RecordLookup local, PeerReply.ReadReply remote) {
+    private void reconcile(RecordLookup local, ReadReply remote) {
         if (hasEnded()) {
             return;
         }

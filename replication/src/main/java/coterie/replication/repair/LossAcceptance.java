@@ -1,7 +1,6 @@
 package coterie.replication.repair;
 
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.RangeLosses;
@@ -94,7 +93,7 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
     private void send(NodeId member, PartitionId partition, IntConsumer next) {
         call(
                 member,
-                id -> new PeerRequest.AcceptLoss(id, shard().epoch(), partition, bucket),
+                id -> new AcceptLoss(id, shard().epoch(), partition, bucket),
                 reply -> {
                     hadLoss |= reply.hadLoss();
                     hasLostStrongKeys |= reply.hasLostStrongKeys();

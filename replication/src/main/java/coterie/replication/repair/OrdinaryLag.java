@@ -1,8 +1,8 @@
 package coterie.replication.repair;
 
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Lag;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintBacklog;

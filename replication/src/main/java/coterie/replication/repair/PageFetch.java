@@ -2,10 +2,8 @@ package coterie.replication.repair;
 
 import coterie.cluster.environment.BackgroundBudget;
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.shard.DeliveryOperation;
 import coterie.replication.replica.CorruptRecords;
+import coterie.replication.replica.DeliveryOperation;
 import coterie.ring.Key;
 import coterie.storage.scan.Scan;
 import java.util.ArrayDeque;

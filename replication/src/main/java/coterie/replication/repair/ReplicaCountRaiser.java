@@ -3,7 +3,6 @@ package coterie.replication.repair;
 import coterie.cluster.bucket.QuorumChange;
 import coterie.cluster.environment.BackgroundBudget;
 import coterie.cluster.environment.JobQueue;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.shard.ShardContext;
 import coterie.replication.replica.CorruptRecords;
@@ -313,7 +312,7 @@ public final class ReplicaCountRaiser {
     }
 
     /** Whether the final pass for this check and epoch is done. */
-    public boolean isCopied(PeerRequest.IsCopied query) {
+    public boolean isCopied(IsCopied query) {
         Pass pass = passes.get(query.bucket());
         return pass != null
                 && pass.isDone()

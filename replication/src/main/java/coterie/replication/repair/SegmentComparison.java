@@ -1,8 +1,6 @@
 package coterie.replication.repair;
 
 import coterie.cluster.api.Failure.ReplicaState;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.shard.CallFailure;
 import coterie.cluster.shard.PeerCall;
 import coterie.cluster.shard.ShardContext;

@@ -2,8 +2,6 @@ package coterie.replication.repair;
 
 import coterie.cluster.environment.BackgroundBudget;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.shard.ReplicaPlacement;
 import coterie.cluster.shard.ShardContext;
 import coterie.replication.replica.CorruptRecords;

@@ -1,8 +1,6 @@
 package coterie.replication.repair;
 
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.shard.Operation;
 import coterie.ring.PartitionId;
 import coterie.storage.merkle.TreeQuery;

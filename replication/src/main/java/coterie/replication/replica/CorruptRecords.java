@@ -3,7 +3,6 @@ package coterie.replication.replica;
 import coterie.cluster.shard.CorruptKeys;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Losses;
-import coterie.replication.hint.DroppedHintRepair;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -13,6 +12,7 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * Recovers a shard's corrupt records from the other replicas, and remembers those that none has.
@@ -20,18 +20,18 @@ import java.util.TreeSet;
 public final class CorruptRecords {
 
     private final ShardContext shard;
-    private final DroppedHintRepair droppedHintRepair;
+    private final Consumer<PartitionId> onCorruption;
     private final CorruptKeys unrepaired;
     private final LostKeys lostKeys;
 
     private final Set<Key> recoveringKeys = new TreeSet<>();
 
     /**
-     * @param droppedHintRepair is notified of partitions with a corrupt record
+     * @param onCorruption is notified of partitions with a corrupt record
      */
-    public CorruptRecords(ShardContext shard, DroppedHintRepair droppedHintRepair) {
+    public CorruptRecords(ShardContext shard, Consumer<PartitionId> onCorruption) {
         this.shard = shard;
-        this.droppedHintRepair = droppedHintRepair;
+        this.onCorruption = onCorruption;
         this.unrepaired = new CorruptKeys(shard.environment(), this::checkAndRecover);
         this.lostKeys = new LostKeys(shard, this::recoverRecord);
     }
@@ -66,7 +66,7 @@ public final class CorruptRecords {
         boolean _ = track(key);
         if (recoveringKeys.size() < RecordRecovery.MAX_IN_FLIGHT && recoveringKeys.add(key)) {
             if (!isKnownLost(key)) {
-                droppedHintRepair.onCorruptRecord(shard.rings().partitionOf(key));
+                onCorruption.accept(shard.rings().partitionOf(key));
             }
             List<NodeId> peers =
                     shard.placement().readReplicas(shard.rings().partitionOf(key)).nodes().stream()

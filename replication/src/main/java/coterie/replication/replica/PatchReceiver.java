@@ -1,6 +1,5 @@
 package coterie.replication.replica;
 
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;

@@ -1,8 +1,6 @@
 package coterie.replication.replica;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.shard.Operation;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.Key;
@@ -115,14 +113,14 @@ final class RecordRecovery extends Operation<Boolean> {
         for (NodeId node : peers) {
             call(
                     node,
-                    id -> PeerRequest.Read.requiringFullVerification(id, shard().epoch(), key),
+                    id -> ReplicaRead.requiringFullVerification(id, shard().epoch(), key),
                     reply -> onReadReply(node, reply),
                     _ -> finish(false));
         }
         evaluateRound();
     }
 
-    private void onReadReply(NodeId from, PeerReply.ReadReply reply) {
+    private void onReadReply(NodeId from, ReadReply reply) {
         try {
             merged = merged.merge(reply.record().siblings());
         } catch (DivergedException _) {

@@ -4,10 +4,6 @@ import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerReply.Reason;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.PeerRequest.ReadRange;
-import coterie.cluster.message.RangeFetch;
-import coterie.cluster.message.RangeRow;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.shard.Claim;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.Epoch;
@@ -19,9 +15,6 @@ import coterie.storage.memory.Quota;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.ReplicatedRecord;
-import coterie.storage.row.Stamp;
-import coterie.storage.scan.Page;
-import coterie.storage.scan.RangeEntry;
 import coterie.storage.update.Change;
 import coterie.storage.update.Merge;
 import coterie.storage.update.MergeDelta;
@@ -58,7 +51,7 @@ public final class Replica {
         this.corruptRecords = corruptRecords;
     }
 
-    public void read(NodeId from, PeerRequest.Read request) {
+    public void read(NodeId from, ReplicaRead request) {
         if (shard.engine().isStopped()) {
             shard.reply(
                     from,
@@ -73,7 +66,7 @@ public final class Replica {
      * Reads the local record, and reports whether it is verified and so counts towards a strict
      * quorum.
      */
-    public void read(PeerRequest.Read request, Consumer<PeerReply.ReadReply> listener) {
+    public void read(ReplicaRead request, Consumer<ReadReply> listener) {
         if (request.withHints()) {
             shard.engine()
                     .readWithHints(
@@ -92,13 +85,13 @@ public final class Replica {
      * Answers the other keys up to the first that is not in memory, so that the first key does not
      * wait for their disk reads.
      */
-    private PeerReply.ReadReply withOthers(PeerRequest.Read request, PeerReply.ReadReply first) {
+    private ReadReply withOthers(ReplicaRead request, ReadReply first) {
         if (request.others().isEmpty()) {
             return first;
         }
         int ownShard = shards.shardOf(shard.rings().partitionOf(request.key()));
-        List<PeerReply.ReadReply> replies = new ArrayList<>(request.others().size());
-        for (PeerRequest.Read.OtherKey other : request.others()) {
+        List<ReadReply> replies = new ArrayList<>(request.others().size());
+        for (ReplicaRead.OtherKey other : request.others()) {
             int count = replies.size();
             if (shards.shardOf(shard.rings().partitionOf(other.key())) == ownShard) {
                 shard.engine()
@@ -110,15 +103,15 @@ public final class Replica {
                 break;
             }
         }
-        return first.with(new PeerReply.ReadReply.Others(shards, List.copyOf(replies)));
+        return first.with(new ReadReply.Others(shards, List.copyOf(replies)));
     }
 
     /** A large record must be counted against the memory limit, which only its own read does. */
-    private PeerReply.ReadReply otherReply(
-            PeerRequest.Read request, PeerRequest.Read.OtherKey other, RecordLookup lookup) {
+    private ReadReply otherReply(
+            ReplicaRead request, ReplicaRead.OtherKey other, RecordLookup lookup) {
         return lookup.siblings().heapBytes() < Quota.MIN_POOLED_BYTES
                 ? readReply(
-                        new PeerRequest.Read(
+                        new ReplicaRead(
                                 request.id(),
                                 request.epoch(),
                                 other.key(),
@@ -128,11 +121,11 @@ public final class Replica {
                                 other.knownDigest(),
                                 null),
                         lookup)
-                : new PeerReply.ReadReply(
+                : new ReadReply(
                         request.id(), shard.epoch(), new ReplicatedRecord(Siblings.NONE, 0), false);
     }
 
-    private PeerReply.ReadReply readReply(PeerRequest.Read request, RecordLookup lookup) {
+    private ReadReply readReply(ReplicaRead request, RecordLookup lookup) {
         Key key = request.key();
         Claim.Evidence evidence =
                 shard.trust()
@@ -143,8 +136,8 @@ public final class Replica {
                                 request.r());
         ReplicatedRecord record = corruptRecords.recordOf(key, lookup);
         Claim claim = record.siblings().hasNoWrite() ? evidence.claim() : Claim.COMPLETE;
-        PeerReply.ReadReply reply =
-                new PeerReply.ReadReply(
+        ReadReply reply =
+                new ReadReply(
                         request.id(),
                         shard.epoch(),
                         request.selection() != null
@@ -166,14 +159,6 @@ public final class Replica {
      * Rejects a range read if corruption may have destroyed keys of its partition, and returns
      * whether it did. The page would otherwise omit those keys as if they had never existed.
      */
-    private boolean rejectIfLost(NodeId from, PeerRequest<?> request, Claim claim) {
-        if (claim.mayBeLost()) {
-            Reason reason = claim == Claim.LOST ? Reason.DATA_LOST : Reason.STORAGE_FAILED;
-            shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
-        }
-        return claim.mayBeLost();
-    }
-
     public void storeReplicatedWrite(NodeId from, WriteRequest.Replicate request) {
         NodeId primary = request.hintFor();
         NodeId intendedReplica = primary == null ? shard.self() : primary;
@@ -373,68 +358,6 @@ public final class Replica {
         }
         long pauseNanos = shard.budget().spendOnWrite(request.record().siblings().sizeBytes());
         int pauseMillis = (int) Math.min(MAX_PAUSE_MILLIS, pauseNanos / 1_000_000);
-        return new PeerReply.HintDelivered(request.id(), shard.epoch(), pauseMillis);
-    }
-
-    /** Serves one page of a range read. */
-    public void serveRangeRead(NodeId from, ReadRange request) {
-        if (rejectIfLost(from, request, evidenceFor(request.fetch()).claim())) {
-            return;
-        }
-        shard.budget().recordPeerRequest();
-        // Checks before and after the scan, because a repair may finish or a ring change may drop
-        // data in between.
-        boolean wasVerifiedBeforeScan = evidenceFor(request.fetch()).countsForStrictRead();
-        Epoch epoch = shard.epoch();
-        Consumer<@Nullable Page<RangeEntry<RecordLookup>, Key>> respond =
-                page -> {
-                    if (page == null || !epoch.equals(shard.epoch())) {
-                        Reason reason = page == null ? Reason.OVERLOADED : Reason.OTHER_EPOCH;
-                        shard.reply(
-                                from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
-                    } else {
-                        shard.reply(
-                                from,
-                                rangeReply(
-                                        request,
-                                        page,
-                                        wasVerifiedBeforeScan
-                                                && evidenceFor(request.fetch())
-                                                        .countsForStrictRead()));
-                    }
-                };
-        shard.engine().scan(request.fetch().recordScan(), respond);
-    }
-
-    private Claim.Evidence evidenceFor(RangeFetch fetch) {
-        return shard.trust()
-                .evidenceFor(fetch.keys().partition(), fetch.keys().bucket(), fetch.n(), fetch.r());
-    }
-
-    private PeerReply rangeReply(
-            ReadRange request, Page<RangeEntry<RecordLookup>, Key> page, boolean countsForQuorum) {
-        boolean withValues = request.fetch().withValues();
-        List<RangeRow> rows =
-                page.entries().stream()
-                        .map(entry ->
-                                RangeRow.of(entry, (key, record) -> toRow(key, record, withValues)))
-                        .toList();
-        return new PeerReply.RangePage(
-                request.id(), shard.epoch(), rows, page.resumeAfter() != null, countsForQuorum);
-    }
-
-    private static RangeRow toRow(Key key, RecordLookup record, boolean withValues) {
-        if (record.needsRecovery()) {
-            return RangeRow.requiringSingleKeyRead(key);
-        }
-        Siblings siblings = record.siblings();
-        // This digest covers the values, because compacting a map's counters changes the map
-        // without a new dot.
-        VersionDigest digest = new ReplicatedRecord(siblings, 1).digest(key);
-        return new RangeRow(
-                key.bytes(),
-                new Stamp(digest.high(), digest.low(), 0),
-                withValues ? siblings : null,
-                null);
+        return new WriteRequest.HintDelivered(request.id(), shard.epoch(), pauseMillis);
     }
 }

@@ -1,7 +1,7 @@
 package coterie.replication.rollback;
 
 import coterie.cluster.environment.Environment;
-import coterie.cluster.message.RollbackMessage.PurgeReport;
+import coterie.replication.rollback.RollbackMessage.PurgeReport;
 
 /**
  * The latest {@linkplain PurgeClock purge time} at which a replica stored a tombstone that has been

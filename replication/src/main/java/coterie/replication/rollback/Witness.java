@@ -2,10 +2,10 @@ package coterie.replication.rollback;
 
 import coterie.cluster.environment.Environment;
 import coterie.cluster.environment.StateStore;
-import coterie.cluster.message.RollbackMessage.PositionReport;
-import coterie.cluster.message.RollbackMessage.PurgeReport;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
-import coterie.cluster.message.RollbackMessage.WitnessRequest;
+import coterie.cluster.message.PositionReport;
+import coterie.replication.rollback.RollbackMessage.PurgeReport;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
+import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.List;

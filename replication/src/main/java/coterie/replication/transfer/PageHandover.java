@@ -1,10 +1,10 @@
 package coterie.replication.transfer;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.shard.DeliveryOperation;
 import coterie.cluster.shard.ShardContext;
+import coterie.replication.repair.RepairReply;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.DeliveryOperation;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

@@ -3,7 +3,7 @@ package coterie.replication.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.cluster.message.PeerReply;
+import coterie.replication.replica.ReadReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -33,9 +33,7 @@ class ReadRepliesTest {
     }
 
     private void add(Target from, Siblings siblings) {
-        replies.add(
-                from,
-                new PeerReply.ReadReply(1, new Epoch(1), new ReplicatedRecord(siblings, 3), true));
+        replies.add(from, new ReadReply(1, new Epoch(1), new ReplicatedRecord(siblings, 3), true));
     }
 
     @Test

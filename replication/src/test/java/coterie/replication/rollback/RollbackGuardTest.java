@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.RollbackMessage.PositionReport;
-import coterie.cluster.message.RollbackMessage.PurgeReport;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
-import coterie.cluster.message.RollbackMessage.WitnessRequest;
+import coterie.cluster.message.PositionReport;
 import coterie.cluster.metadata.MemberDirectories.Registration;
 import coterie.cluster.testkit.FakeEnvironment;
+import coterie.replication.rollback.RollbackMessage.PurgeReport;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
+import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.binary.MalformedException;

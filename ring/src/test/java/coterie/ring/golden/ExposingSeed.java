@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Properties;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 
 /**
  * Finds a seed with which a simulation detects a planted fault, or reaches a rare event. Each
@@ -49,15 +50,30 @@ public final class ExposingSeed {
         }
         for (long seed = 1; seed <= lastSeed; seed++) {
             if (seed != stored && isExposed.test(seed)) {
-                System.out.println(
-                        "To skip this search, store in " + FILE + ": " + fault + "=" + seed);
+                report(fault, seed);
                 return seed;
             }
         }
         throw new AssertionError("none of " + lastSeed + " seeds exposes " + fault);
     }
 
-    private static long storedSeed(String fault) {
+    /** Synchronized, because the tests of a module share the file. */
+    private static synchronized void report(String fault, long seed) {
+        if (!Boolean.getBoolean("golden.rewrite")) {
+            System.out.println("To skip the search for " + fault + ", use -Dgolden.rewrite=true");
+            return;
+        }
+        try {
+            Stream<String> others =
+                    Files.readAllLines(FILE).stream().filter(line -> !line.startsWith(fault + "="));
+            Files.write(
+                    FILE, Stream.concat(others, Stream.of(fault + "=" + seed)).sorted().toList());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static synchronized long storedSeed(String fault) {
         Properties seeds = new Properties();
         try (Reader reader = Files.newBufferedReader(FILE)) {
             seeds.load(reader);

@@ -2,10 +2,10 @@ package coterie.server.backup;
 
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.StrongKeyMetadata;
-import coterie.cluster.register.AcceptorSet;
 import coterie.cluster.register.PartitionState;
 import coterie.cluster.register.Register;
 import coterie.cluster.register.RegisterState;
+import coterie.features.strong.register.AcceptorSet;
 import coterie.features.strong.replica.RegisterRowDecoder;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

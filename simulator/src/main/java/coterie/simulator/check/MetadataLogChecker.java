@@ -3,7 +3,6 @@ package coterie.simulator.check;
 import coterie.cluster.api.QuorumReceipt;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.PeerReply;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.MetadataCodec;
@@ -18,6 +17,7 @@ import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.paxos.AcceptorState;
 import coterie.consensus.paxos.Vote;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -330,7 +330,7 @@ public final class MetadataLogChecker {
 
     /** Records the latest topology if the message acknowledges a forwarded write. */
     public void onSent(Message message) {
-        if (message instanceof PeerReply.ForwardReply reply
+        if (message instanceof WriteRequest.ForwardReply reply
                 && reply.outcome() instanceof WriteOutcome.Written written) {
             topologyAtReply.put(written.receipt(), latestMetadata.membership().topology());
         }

@@ -6,13 +6,15 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.NodeMessage;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.PeerReply.PartitionPage;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.testkit.Network;
+import coterie.features.scan.ListPartitions;
+import coterie.features.scan.PartitionPage;
+import coterie.replication.repair.RepairReply;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
@@ -98,17 +100,17 @@ final class FaultInjector {
                                     replicate.record().replicaCount()),
                             replicate.hintFor(),
                             replicate.timeoutMillis());
-            case PeerReply.ForwardReply forwarded
+            case WriteRequest.ForwardReply forwarded
                     when fault == PlantedFault.DENIES_FORWARDED
                             && forwarded.outcome() instanceof WriteOutcome.Written ->
-                    new PeerReply.ForwardReply(
+                    new WriteRequest.ForwardReply(
                             forwarded.id(), forwarded.epoch(), Failure.Overloaded.OVERLOADED);
-            case PeerReply.ForwardReply forwarded
+            case WriteRequest.ForwardReply forwarded
                     when fault == PlantedFault.INVENTS_EVIDENCE
                             && forwarded.outcome() instanceof WriteOutcome.Written written ->
-                    new PeerReply.ForwardReply(
+                    new WriteRequest.ForwardReply(
                             forwarded.id(), forwarded.epoch(), withForgedReceipt(written));
-            case PeerReply.ForwardReply forwarded
+            case WriteRequest.ForwardReply forwarded
                     when fault == PlantedFault.COORDINATES_TWICE
                             && forwarded.outcome() instanceof WriteOutcome.Written ->
                     new PeerReply.Refused(
@@ -116,10 +118,10 @@ final class FaultInjector {
             case WitnessReply reply when fault == PlantedFault.ACCUSES_BY_ANY_LIFE ->
                     new WitnessReply(
                             reply.epoch(), reply.runId(), reply.checkpoint(), reply.position(), 0);
-            case PeerReply.ReadReply reply when fault == PlantedFault.ANSWERS_UNVERIFIED ->
-                    new PeerReply.ReadReply(reply.id(), reply.epoch(), reply.record(), true);
-            case PeerReply.ReadReply reply when fault == PlantedFault.DENIES_RECORDS ->
-                    new PeerReply.ReadReply(
+            case ReadReply reply when fault == PlantedFault.ANSWERS_UNVERIFIED ->
+                    new ReadReply(reply.id(), reply.epoch(), reply.record(), true);
+            case ReadReply reply when fault == PlantedFault.DENIES_RECORDS ->
+                    new ReadReply(
                             reply.id(),
                             reply.epoch(),
                             new ReplicatedRecord(Siblings.NONE, 0),
@@ -241,7 +243,7 @@ final class FaultInjector {
                     redirectToFallback(to, replicate.id(), replicate.key());
             case WriteRequest.ReplicateDelta delta ->
                     redirectToFallback(to, delta.id(), delta.key());
-            case PeerRequest.Read read -> redirectToFallback(to, read.id(), read.key());
+            case ReplicaRead read -> redirectToFallback(to, read.id(), read.key());
             case PeerRequest<?> _, PeerReply _, NodeMessage _ -> to;
         };
     }

@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import coterie.cluster.message.Message;
 import coterie.cluster.message.MessageCodec;
+import coterie.node.PeerProtocols;
 import coterie.storage.binary.MalformedException;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 record Packet(String name, byte[] bytes, @Nullable Message unencoded) {
     MessageCodec.Decoded decode() throws MalformedException {
         return unencoded == null
-                ? MessageCodec.decode(bytes, 0, bytes.length)
+                ? PeerProtocols.CODEC.decode(bytes, 0, bytes.length)
                 : new MessageCodec.KnownMessage(unencoded);
     }
 }

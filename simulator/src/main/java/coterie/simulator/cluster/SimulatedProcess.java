@@ -15,8 +15,8 @@ import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.settings.NodeSettings;
 import coterie.cluster.settings.RingSettings;
 import coterie.cluster.status.Freshness;
-import coterie.cluster.testkit.Frames;
 import coterie.node.Node;
+import coterie.node.PeerProtocols;
 import coterie.node.RemovalGuard;
 import coterie.replication.rollback.ProcessRun;
 import coterie.replication.rollback.RollbackInputs;
@@ -293,7 +293,8 @@ public final class SimulatedProcess {
                     new byte[0],
                     message);
         }
-        return new Packet(message.getClass().getSimpleName(), Frames.encode(message), null);
+        return new Packet(
+                message.getClass().getSimpleName(), PeerProtocols.CODEC.toBytes(message), null);
     }
 
     /** Decodes a packet from the network, and delivers its message. */

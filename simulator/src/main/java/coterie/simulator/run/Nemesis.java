@@ -4,7 +4,7 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.WriteRequest;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;

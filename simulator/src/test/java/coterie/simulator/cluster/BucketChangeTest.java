@@ -12,10 +12,10 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.membership.log.ProposalResult;
 import coterie.cluster.message.ConsensusMessage;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.Command;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
 import coterie.simulator.check.NamedValues;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Tombstone;
@@ -157,7 +157,7 @@ class BucketChangeTest {
     @Test
     void aChangeEndsAlthoughSlowRequestsAreAlwaysInFlight() {
         cluster.put(1, NamedValues.create("a", 0), null, 3);
-        cluster.interceptor.dropFilter = (_, message) -> message instanceof PeerRequest.Read;
+        cluster.interceptor.dropFilter = (_, message) -> message instanceof ReplicaRead;
         keepReading();
 
         assertThat(setN()).isFalse();

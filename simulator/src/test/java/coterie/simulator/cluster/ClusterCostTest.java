@@ -13,11 +13,11 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.message.RollbackMessage;
+import coterie.cluster.message.PositionReport;
 import coterie.cluster.metadata.Command;
 import coterie.features.scan.PrefixDelete;
+import coterie.features.strong.register.RegisterReply;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.node.Node;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -78,9 +78,7 @@ class ClusterCostTest implements Interceptor {
                         || message instanceof RegisterReply.StaleKeys
                         || message instanceof RegisterRequest.TreeNode
                         || message instanceof RegisterReply.Digests;
-        if (!from.equals(to)
-                && !isSweep
-                && (isCall || message instanceof RollbackMessage.PositionReport)) {
+        if (!from.equals(to) && !isSweep && (isCall || message instanceof PositionReport)) {
             messages += isCall ? 1 : 0;
             received.merge(to, 1, Integer::sum);
         }

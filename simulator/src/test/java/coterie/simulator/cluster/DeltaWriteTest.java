@@ -2,7 +2,7 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cluster.message.WriteRequest;
+import coterie.replication.replica.WriteRequest;
 import coterie.simulator.check.NamedValues;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;

@@ -2,12 +2,12 @@ package coterie.simulator.cluster;
 
 import coterie.cluster.message.LeaseGrant;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RegisterReply;
 import coterie.cluster.message.RingReport;
-import coterie.cluster.register.AcceptorReply;
 import coterie.cluster.register.RegisterState;
 import coterie.cluster.shard.ExpiryLoop;
+import coterie.features.strong.register.AcceptorReply;
+import coterie.features.strong.register.RegisterReply;
+import coterie.replication.replica.ReadReply;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -93,8 +93,8 @@ final class ExpiryInterceptor implements Interceptor {
                             grant.transfers(),
                             wallMillis(to),
                             wallMillis(to));
-            case PeerReply.ReadReply reply when fault == ExpiryFault.HIDES_BEFORE_PICKING_WINNER ->
-                    new PeerReply.ReadReply(
+            case ReadReply reply when fault == ExpiryFault.HIDES_BEFORE_PICKING_WINNER ->
+                    new ReadReply(
                             reply.id(),
                             reply.epoch(),
                             new ReplicatedRecord(

@@ -1,10 +1,10 @@
 package coterie.simulator.cluster;
 
-import coterie.cluster.message.FeedPeerRequest;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.WriteRequest;
+import coterie.features.feed.FeedPeerRequest;
 import coterie.node.Node;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.StorageEngine;
@@ -57,10 +57,10 @@ final class FeedInterceptor implements Interceptor {
     public @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
         feedMessages += message instanceof FeedPeerRequest ? 1 : 0;
         boolean isLost = dropFilter.test(from, to, message);
-        if (message instanceof PeerReply.ChangePage reply) {
+        if (message instanceof FeedPeerRequest.ChangePage reply) {
             ChangePosition position = reply.page().from();
             if (isLost && fault == FeedFault.SKIPS_UNRESPONSIVE_SHARD) {
-                return new PeerReply.ChangePage(
+                return new FeedPeerRequest.ChangePage(
                         reply.id(),
                         reply.epoch(),
                         reply.shardCount(),
@@ -69,7 +69,7 @@ final class FeedInterceptor implements Interceptor {
                                 position, List.of(), position.sequence(), true, true));
             }
             if (!isLost && fault == FeedFault.TRUSTS_INCOMPLETE_SHARD) {
-                return new PeerReply.ChangePage(
+                return new FeedPeerRequest.ChangePage(
                         reply.id(), reply.epoch(), reply.shardCount(), true, reply.page());
             }
         }

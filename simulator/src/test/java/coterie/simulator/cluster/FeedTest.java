@@ -18,17 +18,18 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.membership.log.ProposalResult;
 import coterie.cluster.message.ConsensusMessage;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.metadata.Command;
-import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.Condition;
+import coterie.features.feed.FeedPeerRequest;
+import coterie.features.strong.register.AcceptorRequest;
+import coterie.features.strong.register.RegisterReply;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.transaction.TransactionCleanup;
 import coterie.node.Node;
+import coterie.replication.repair.RepairReply;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.check.NamedValues;
@@ -231,7 +232,8 @@ class FeedTest {
         FeedConsumer consumer = enableFeedAndCreateConsumer(false);
         cluster.put(0, value("v"), null, 3);
         interceptor.dropFilter =
-                (from, _, message) -> from.equals(id(0)) && message instanceof PeerReply.ChangePage;
+                (from, _, message) ->
+                        from.equals(id(0)) && message instanceof FeedPeerRequest.ChangePage;
         catchUpAndAssertValues(consumer, "v");
     }
 
@@ -253,7 +255,7 @@ class FeedTest {
                 (from, _, message) ->
                         from.equals(id(0))
                                 && (message instanceof WriteRequest.Replicate
-                                        || message instanceof PeerReply.ReadReply);
+                                        || message instanceof ReadReply);
         cluster.put(0, value("v"), null, 1);
         assertThat(poll(consumer, 3, 100)).as("the feed has caught up").isFalse();
         interceptor.dropFilter = (_, _, _) -> false;
@@ -341,7 +343,7 @@ class FeedTest {
         interceptor.dropFilter =
                 (from, _, message) ->
                         from.equals(id(1))
-                                && (message instanceof PeerReply.ChangePage
+                                && (message instanceof FeedPeerRequest.ChangePage
                                         || message instanceof RepairReply
                                         || message instanceof RepairRequest);
         restore.run();
@@ -424,7 +426,7 @@ class FeedTest {
         CausalContext context = cluster.put(0, value("v"), null, 3);
         catchUpAndAssertValues(consumer, "v");
         cluster.put(0, Tombstone.TOMBSTONE, context, 3);
-        interceptor.dropFilter = (_, _, message) -> message instanceof PeerReply.ChangePage;
+        interceptor.dropFilter = (_, _, message) -> message instanceof FeedPeerRequest.ChangePage;
         repairFor(260, () -> poll(consumer, 3, 100));
         interceptor.dropFilter = (_, _, _) -> false;
         catchUpAndAssertValues(consumer);
@@ -677,7 +679,8 @@ class FeedTest {
         cluster.advanceMillis(100);
         List<NodeId> woken = new ArrayList<>();
         interceptor.dropFilter =
-                (from, _, message) -> message instanceof PeerReply.StampsReply && woken.add(from);
+                (from, _, message) ->
+                        message instanceof FeedPeerRequest.StampsReply && woken.add(from);
         cluster.put(0, value("v"), null, 3);
         cluster.advanceMillis(100);
         assertThat(woken).isEmpty();

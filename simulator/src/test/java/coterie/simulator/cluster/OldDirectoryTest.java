@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.ConsensusMessage;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
-import coterie.cluster.message.RollbackMessage.WitnessRequest;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
+import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.NodeId;
 import coterie.storage.version.Tombstone;
 import java.util.Objects;

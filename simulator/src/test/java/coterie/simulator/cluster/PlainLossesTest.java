@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.settings.RingSettings;
-import coterie.node.testkit.ScriptedCluster;
+import coterie.cluster.testkit.TestRings;
 import coterie.ring.Key;
 import coterie.simulator.cluster.PlainDamage.Extent;
 import coterie.simulator.cluster.PlainDamage.Kind;
@@ -22,7 +22,7 @@ class PlainLossesTest {
     private final Scenario scenario =
             new Scenario(
                     1,
-                    ScriptedCluster.ringOf(3, 4),
+                    TestRings.ringOf(3, 4),
                     List.of(1, 1, 1),
                     List.of(),
                     0,

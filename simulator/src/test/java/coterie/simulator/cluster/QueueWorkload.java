@@ -11,11 +11,11 @@ import coterie.cluster.api.StrongRequest;
 import coterie.cluster.api.TransactionOutcome;
 import coterie.cluster.api.TransactionRequest;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RangeRow;
 import coterie.cluster.register.Condition;
 import coterie.cluster.register.PartitionState;
 import coterie.cluster.register.Register;
+import coterie.features.scan.RangePage;
+import coterie.features.scan.RangeRow;
 import coterie.features.strong.replica.RegisterRowDecoder;
 import coterie.node.Node;
 import coterie.ring.Key;
@@ -237,7 +237,7 @@ final class QueueWorkload implements Interceptor {
 
     @Override
     public Message alterOutgoing(NodeId from, NodeId to, Message message) {
-        if (message instanceof PeerReply.RangePage page) {
+        if (message instanceof RangePage page) {
             for (RangeRow row : page.rows()) {
                 longestRun =
                         Math.max(

@@ -4,8 +4,8 @@ import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.bucket.BucketProperties;
-import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.Command;
+import coterie.replication.repair.IsCopied;
 import coterie.storage.ShardMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,7 +31,7 @@ class QuorumChangeDriverTest {
         cluster.interceptor.dropFilter =
                 (to, message) ->
                         to.equals(member.id())
-                                && message instanceof PeerRequest.IsCopied query
+                                && message instanceof IsCopied query
                                 && new ShardMap(2).shardOf(query.partition()) == silentShard;
         BucketProperties old = BucketProperties.DEFAULT;
         Command change =

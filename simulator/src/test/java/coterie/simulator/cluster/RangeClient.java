@@ -6,7 +6,7 @@ import coterie.cluster.api.RangeOutcome;
 import coterie.cluster.api.RangeRequest;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.register.StrongHistory;
+import coterie.features.strong.register.StrongHistory;
 import coterie.ring.Key;
 import coterie.simulator.check.KeyGuarantees;
 import coterie.simulator.check.Rule;

@@ -3,7 +3,7 @@ package coterie.simulator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
-import coterie.cluster.message.RepairRequest;
+import coterie.replication.repair.RepairRequest;
 import coterie.ring.Epoch;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.update.ExpectedVersion;

@@ -10,11 +10,11 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.message.RollbackMessage;
-import coterie.cluster.testkit.Frames;
+import coterie.cluster.message.PositionReport;
+import coterie.features.strong.register.RegisterReply;
+import coterie.features.strong.register.RegisterRequest;
 import coterie.node.Node;
+import coterie.node.PeerProtocols;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.golden.Golden;
@@ -81,10 +81,10 @@ class RequestCostTest implements Interceptor {
         } else if (message instanceof PeerReply) {
             replies++;
         } else {
-            positionReports += message instanceof RollbackMessage.PositionReport ? 1 : 0;
+            positionReports += message instanceof PositionReport ? 1 : 0;
             return message;
         }
-        bytes += Frames.encode(message).length;
+        bytes += PeerProtocols.CODEC.toBytes(message).length;
         return message;
     }
 

@@ -2,13 +2,13 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cluster.message.RepairRequest;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.status.Lag;
 import coterie.cluster.testkit.Seeds;
 import coterie.node.safety.ClusterSafety;
 import coterie.node.safety.Finding;
 import coterie.node.safety.Verdict;
+import coterie.replication.repair.RepairRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.message.ConsensusMessage;
-import coterie.cluster.message.WriteRequest;
 import coterie.cluster.status.Lag;
 import coterie.cluster.testkit.Seeds;
 import coterie.node.safety.Finding;
+import coterie.replication.replica.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.simulator.check.NamedValues;
 import coterie.simulator.cluster.SafetyCheck.Omission;

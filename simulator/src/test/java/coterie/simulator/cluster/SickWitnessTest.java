@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.NodeMessage.HealthMessage.HealthReport;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RollbackMessage.PositionReport;
+import coterie.cluster.message.PositionReport;
 import coterie.cluster.status.Health;
 import coterie.node.Node;
 import coterie.ring.NodeId;

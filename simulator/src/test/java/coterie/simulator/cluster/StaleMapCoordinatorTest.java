@@ -10,9 +10,9 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.message.Message;
-import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.RepairRequest;
-import coterie.cluster.message.WriteRequest;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
@@ -233,13 +233,13 @@ class StaleMapCoordinatorTest {
         List<Message> sent = new ArrayList<>();
         cluster.interceptor.dropFilter = (_, message) -> !sent.add(message);
         update(0, enabling("a"), 3);
-        assertThat(sent).noneMatch(PeerRequest.Read.class::isInstance);
+        assertThat(sent).noneMatch(ReplicaRead.class::isInstance);
 
         update(0, enabling("b").expiringAt(Value.NEVER), 3);
-        assertThat(sent).anyMatch(PeerRequest.Read.class::isInstance);
+        assertThat(sent).anyMatch(ReplicaRead.class::isInstance);
         sent.clear();
 
         update(0, enabling("c"), 3);
-        assertThat(sent).noneMatch(PeerRequest.Read.class::isInstance);
+        assertThat(sent).noneMatch(ReplicaRead.class::isInstance);
     }
 }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.StrongRequest;
-import coterie.cluster.register.StrongHistory;
+import coterie.features.strong.register.StrongHistory;
 import coterie.ring.Key;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,6 @@ import coterie.cluster.api.QuorumReceipt;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.message.ConsensusMessage;
-import coterie.cluster.message.FeedPeerRequest;
 import coterie.cluster.message.Gossip;
 import coterie.cluster.message.LeaseGrant;
 import coterie.cluster.message.Message;
@@ -14,18 +13,24 @@ import coterie.cluster.message.NodeMessage.ClockMessage;
 import coterie.cluster.message.NodeMessage.HealthMessage;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.message.PeerRequest.ListPartitions;
-import coterie.cluster.message.PeerRequest.ReadRange;
-import coterie.cluster.message.PeerRequest.ReportRequest;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.message.RepairReply;
-import coterie.cluster.message.RepairRequest;
+import coterie.cluster.message.PositionReport;
 import coterie.cluster.message.RingReport;
-import coterie.cluster.message.RollbackMessage.PositionReport;
-import coterie.cluster.message.RollbackMessage.WitnessReply;
-import coterie.cluster.message.RollbackMessage.WitnessRequest;
-import coterie.cluster.message.WriteRequest;
+import coterie.features.feed.FeedPeerRequest;
+import coterie.features.scan.ListPartitions;
+import coterie.features.scan.RangePage;
+import coterie.features.scan.ReadRange;
+import coterie.features.strong.register.RegisterReply;
+import coterie.features.strong.register.RegisterRequest;
+import coterie.node.report.ReportRequest;
+import coterie.replication.repair.AcceptLoss;
+import coterie.replication.repair.IsCopied;
+import coterie.replication.repair.RepairReply;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReadReply;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
+import coterie.replication.rollback.RollbackMessage.WitnessReply;
+import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.simulator.check.NamedValues;
@@ -64,7 +69,7 @@ final class TranscriptFormatter {
 
     String of(Message message) {
         return switch (message) {
-            case PeerRequest.Read read ->
+            case ReplicaRead read ->
                     "Read " + read.key() + (read.withHints() ? ", including hints" : "");
             case WriteRequest.Replicate replicate -> of(replicate);
             case WriteRequest.DeliverHint deliver ->
@@ -72,8 +77,8 @@ final class TranscriptFormatter {
             case WriteRequest.ForwardWrite write -> of(write);
             case ListPartitions list -> "ListPartitions " + list.bucket();
             case ReadRange range -> "ReadRange " + range.fetch().keys().bucket();
-            case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
-            case PeerRequest.Probe _, PeerRequest.AcceptLoss _, PeerRequest.IsCopied _ ->
+            case RangePage page -> "RangePage, " + page.rows().size();
+            case PeerRequest.Probe _, AcceptLoss _, IsCopied _ ->
                     message.getClass().getSimpleName();
             case ReportRequest report -> "Report " + report.topic();
             case RegisterRequest.AcceptorCall request ->
@@ -93,28 +98,28 @@ final class TranscriptFormatter {
                     response.result().getClass().getSimpleName();
             case RegisterReply.ProposeReply reply -> reply.outcome().getClass().getSimpleName();
             case RepairRequest<?> repair -> of(repair);
-            case PeerReply.ReadReply reply ->
+            case ReadReply reply ->
                     "ReadReply "
                             + of(reply.record().siblings())
                             + ", N="
                             + reply.record().replicaCount()
                             + (reply.verified() ? "" : ", unverified");
             case PeerReply.Stored _ -> "Stored";
-            case PeerReply.HintDelivered delivered ->
+            case WriteRequest.HintDelivered delivered ->
                     "HintDelivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
-            case PeerReply.ForwardReply forwarded -> "ForwardReply " + of(forwarded.outcome());
+            case WriteRequest.ForwardReply forwarded -> "ForwardReply " + of(forwarded.outcome());
             case ListPartitions.Pages reply -> "Pages, " + reply.pages().size();
             case WriteRequest.ReplicateGroup _,
                     WriteRequest.ReplicateDelta _,
                     WriteRequest.ReplicatePatch _,
                     FeedPeerRequest<?> _,
-                    PeerReply.ChangePage _,
-                    PeerReply.StampsReply _,
+                    FeedPeerRequest.ChangePage _,
+                    FeedPeerRequest.StampsReply _,
                     PeerReply.Ack _,
                     PeerReply.TraceSteps _,
-                    PeerReply.ReportReply _,
-                    PeerReply.LossAccepted _,
-                    PeerReply.Copied _,
+                    ReportRequest.ReportReply _,
+                    AcceptLoss.LossAccepted _,
+                    IsCopied.Copied _,
                     Gossip _ ->
                     message.getClass().getSimpleName();
             case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();
@@ -128,6 +133,7 @@ final class TranscriptFormatter {
                     message.getClass().getSimpleName();
             case RepairReply repair -> of(repair);
             case PeerReply.Refused rejected -> "Refused " + rejected.reason();
+            default -> throw new IllegalArgumentException("no text for " + message.getClass());
         };
     }
 

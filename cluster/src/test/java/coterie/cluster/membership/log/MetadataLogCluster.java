@@ -3,12 +3,12 @@ package coterie.cluster.membership.log;
 import coterie.cluster.membership.BootstrapSnapshot;
 import coterie.cluster.message.ConsensusMessage;
 import coterie.cluster.message.Message;
+import coterie.cluster.message.MessageCodec;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.MetadataCodec;
 import coterie.cluster.paxos.DurableStateCodec;
 import coterie.cluster.paxos.PaxosLog;
 import coterie.cluster.testkit.FakeEnvironment;
-import coterie.cluster.testkit.Frames;
 import coterie.cluster.testkit.Network;
 import coterie.cluster.testkit.TestMetadata;
 import coterie.consensus.LogState;
@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * save.
  */
 final class MetadataLogCluster {
+
+    private static final MessageCodec CODEC = new MessageCodec();
 
     static final long MILLIS = 1_000_000;
 
@@ -109,7 +111,7 @@ final class MetadataLogCluster {
         }
 
         private void send(NodeId to, Message message) {
-            byte[] bytes = Frames.encode(message);
+            byte[] bytes = CODEC.toBytes(message);
             if (areDisksHung && message instanceof ConsensusMessage consensus) {
                 sentWhileDisksHung.add(consensus.message().getClass().getSimpleName());
             }
@@ -153,7 +155,7 @@ final class MetadataLogCluster {
         MetadataLogProcess runningNode = runningNodes.get(to);
         if (runningNode != null) {
             runningNode.metadataLog.onMessage(
-                    from, ((ConsensusMessage) Frames.decode(bytes)).message());
+                    from, ((ConsensusMessage) CODEC.fromBytes(bytes)).message());
         }
     }
 

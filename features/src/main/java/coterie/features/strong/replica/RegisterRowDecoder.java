@@ -1,9 +1,9 @@
 package coterie.features.strong.replica;
 
 import coterie.cluster.metadata.RegisteredDisk;
-import coterie.cluster.register.Acceptor;
 import coterie.cluster.register.PartitionState;
 import coterie.cluster.register.Register;
+import coterie.features.strong.register.Acceptor;
 import coterie.ring.PartitionId;
 import coterie.storage.row.RegisterRow;
 import coterie.storage.row.Stamp;

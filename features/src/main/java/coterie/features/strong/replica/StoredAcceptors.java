@@ -1,10 +1,10 @@
 package coterie.features.strong.replica;
 
-import coterie.cluster.register.Acceptor;
 import coterie.cluster.register.PartitionState;
 import coterie.cluster.register.PartitionState.ReplicaRole;
 import coterie.cluster.register.Register;
 import coterie.cluster.shard.ShardContext;
+import coterie.features.strong.register.Acceptor;
 import coterie.ring.Key;
 import coterie.storage.row.RegisterRow;
 import coterie.storage.row.RegisterRows;

@@ -3,12 +3,12 @@ package coterie.http.keys.body;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.api.ReadOutcome;
-import coterie.cluster.message.MessageCodec;
 import coterie.cluster.message.MessageCodec.KnownMessage;
-import coterie.cluster.message.PeerReply.ReadReply;
 import coterie.cluster.message.SharingDecoder;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
+import coterie.node.PeerProtocols;
+import coterie.replication.replica.ReadReply;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.property.Gen;
@@ -270,7 +270,7 @@ class RenderedMapCacheTest {
 
     @Test
     void readersOfOneStateShareItsDecodingToo() throws Exception {
-        SharingDecoder decoder = new SharingDecoder();
+        SharingDecoder decoder = new SharingDecoder(PeerProtocols.CODEC);
         Set<Siblings> decodings = Collections.newSetFromMap(new IdentityHashMap<>());
         List<Siblings> states = List.of(mapOf(1_000), mapOf(1_001));
         for (int id = 1; id <= 100; id++) {
@@ -278,7 +278,7 @@ class RenderedMapCacheTest {
             ReadReply sent = new ReadReply(id, new Epoch(id), record, id < 100);
             Output out = new Output();
             out.zeros(id);
-            MessageCodec.encode(sent, out);
+            PeerProtocols.CODEC.encode(sent, out);
 
             var decoded = (KnownMessage) decoder.decode(out.array(), id, out.size() - id);
             assertThat(decoded.message()).isEqualTo(sent);

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.message.PeerReply;
-import coterie.cluster.message.RegisterReply;
-import coterie.cluster.message.RegisterRequest;
 import coterie.cluster.shard.ShardContext;
 import coterie.features.strong.RegisterSearch;
-import coterie.node.LoneShard;
-import coterie.node.ShardFixture;
+import coterie.features.strong.register.RegisterReply;
+import coterie.features.strong.register.RegisterRequest;
+import coterie.replication.LoneShard;
+import coterie.replication.ShardFixture;
 import coterie.ring.PartitionId;
 import coterie.storage.StorageEngine;
 import coterie.storage.merkle.TreeView;

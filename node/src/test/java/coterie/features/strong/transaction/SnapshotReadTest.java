@@ -11,7 +11,7 @@ import coterie.cluster.register.RecentWrites;
 import coterie.cluster.register.RegisterState;
 import coterie.cluster.register.Version;
 import coterie.cluster.testkit.FakeEnvironment;
-import coterie.node.ShardFixture;
+import coterie.replication.ShardFixture;
 import coterie.ring.Epoch;
 import coterie.storage.memory.Quota;
 import coterie.storage.testkit.VirtualTime;

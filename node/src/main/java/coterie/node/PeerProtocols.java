@@ -1,0 +1,36 @@
+package coterie.node;
+
+import coterie.cluster.message.MessageCodec;
+import coterie.features.feed.FeedPeerRequest;
+import coterie.features.scan.ListPartitions;
+import coterie.features.scan.ReadRange;
+import coterie.features.strong.register.RegisterRequest;
+import coterie.node.report.ReportRequest;
+import coterie.replication.repair.AcceptLoss;
+import coterie.replication.repair.IsCopied;
+import coterie.replication.repair.RepairRequest;
+import coterie.replication.replica.ReplicaRead;
+import coterie.replication.replica.WriteRequest;
+import coterie.replication.rollback.RollbackMessage;
+
+/**
+ * The protocols that a node speaks with its peers. Each declares its messages in its own package.
+ */
+public final class PeerProtocols {
+
+    public static final MessageCodec CODEC =
+            new MessageCodec(
+                    ReplicaRead.MESSAGES,
+                    WriteRequest.MESSAGES,
+                    RepairRequest.MESSAGES,
+                    IsCopied.MESSAGES,
+                    AcceptLoss.MESSAGES,
+                    RollbackMessage.MESSAGES,
+                    RegisterRequest.MESSAGES,
+                    ReadRange.MESSAGES,
+                    ListPartitions.MESSAGES,
+                    FeedPeerRequest.MESSAGES,
+                    ReportRequest.MESSAGES);
+
+    private PeerProtocols() {}
+}

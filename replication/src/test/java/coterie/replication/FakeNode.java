@@ -1,0 +1,103 @@
+package coterie.replication;
+
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.api.StrongRequest;
+import coterie.cluster.environment.ClusterClock;
+import coterie.cluster.environment.Environment;
+import coterie.cluster.environment.NodePort;
+import coterie.cluster.environment.RollbackWitnesses;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.settings.NodeSettings;
+import coterie.cluster.status.Health;
+import coterie.ring.NodeId;
+import coterie.storage.memory.NodeMemory;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A node of one shard that has a lease, sees only healthy members, and can commit nothing. */
+record FakeNode(NodeId self, Environment environment, NodeMemory memory, ClusterClock clock)
+        implements NodePort {
+
+    FakeNode(NodeId self, Environment environment, NodeSettings settings) {
+        this(
+                self,
+                environment,
+                new NodeMemory(settings.maxRecordMemoryBytes()),
+                new ClusterClock(environment));
+    }
+
+    @Override
+    public int shardCount() {
+        return 1;
+    }
+
+    @Override
+    public boolean isReachable(NodeId member) {
+        return true;
+    }
+
+    @Override
+    public Health routingHealthOf(NodeId member) {
+        return Health.HEALTHY;
+    }
+
+    @Override
+    public boolean mayServeStrict(long nowNanos) {
+        return true;
+    }
+
+    @Override
+    public List<NodeId> voters() {
+        return List.of();
+    }
+
+    @Override
+    public boolean isRollbackCheckDone() {
+        return true;
+    }
+
+    @Override
+    public boolean isRollbackCheckConfirmed() {
+        return true;
+    }
+
+    @Override
+    public boolean mayShareRecordsWith(NodeId member) {
+        return true;
+    }
+
+    @Override
+    public void fetchRing(NodeId from) {}
+
+    @Override
+    public @Nullable RollbackWitnesses rollbackWitnesses() {
+        return null;
+    }
+
+    @Override
+    public long toPurgeTime(long wallMillis) {
+        return wallMillis;
+    }
+
+    @Override
+    public void recordPurge(long storedAtMillis) {}
+
+    @Override
+    public void commit(
+            Command command, long timeoutNanos, Consumer<@Nullable ClusterMetadata> listener) {
+        environment.schedule(0, () -> listener.accept(null));
+    }
+
+    @Override
+    public void publishOldestHintAge() {}
+
+    @Override
+    public void reloadDiskId() {}
+
+    @Override
+    public void executeTransactionStep(StrongRequest request, Consumer<StrongOutcome> listener) {
+        throw new UnsupportedOperationException("the Dynamo core has no transactions");
+    }
+}
