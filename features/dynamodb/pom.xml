@@ -62,6 +62,12 @@
                 </dependency>
                 <dependency>
                     <groupId>io.coterie</groupId>
+                    <artifactId>coterie-features</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
                     <artifactId>coterie-node</artifactId>
                     <type>test-jar</type>
                     <scope>test</scope>
