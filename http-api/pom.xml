@@ -147,6 +147,12 @@
                 </dependency>
                 <dependency>
                     <groupId>io.coterie</groupId>
+                    <artifactId>coterie-replication</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
                     <artifactId>coterie-node</artifactId>
                     <type>test-jar</type>
                     <scope>test</scope>
