@@ -59,7 +59,7 @@
         <errorprone.version>2.54.0</errorprone.version>
         <hash4j.version>0.32.0</hash4j.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <jackson.version>2.23.1</jackson.version>
+        <jackson.version>3.3.0</jackson.version>
         <!-- The version that lmdbjava uses, because its native library must match. -->
         <jffi.version>1.3.14</jffi.version>
         <jmh.version>1.37</jmh.version>
@@ -227,7 +227,7 @@
             </dependency>
 
             <dependency>
-                <groupId>com.fasterxml.jackson</groupId>
+                <groupId>tools.jackson</groupId>
                 <artifactId>jackson-bom</artifactId>
                 <version>${jackson.version}</version>
                 <type>pom</type>
@@ -261,9 +261,9 @@
                 <artifactId>vertx-core</artifactId>
                 <version>${vertx.version}</version>
                 <exclusions>
-                    <!-- Vert.x works with either major version of Jackson, and the Java client needs Jackson 2. -->
+                    <!-- Vert.x works with either major version of Jackson. -->
                     <exclusion>
-                        <groupId>tools.jackson.core</groupId>
+                        <groupId>com.fasterxml.jackson.core</groupId>
                         <artifactId>*</artifactId>
                     </exclusion>
                 </exclusions>
@@ -351,7 +351,6 @@
                     </exclusion>
                 </exclusions>
             </dependency>
-            <!-- jackson-dataformat-yaml uses it, and Vert.x names a version that is too old for that. -->
             <dependency>
                 <groupId>org.yaml</groupId>
                 <artifactId>snakeyaml</artifactId>

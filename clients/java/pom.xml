@@ -15,17 +15,13 @@
 
     <properties>
         <!-- Applications need not use the nodes' Jackson. docs/java-client.md states this version. -->
-        <jackson.oldest.version>2.15.0</jackson.oldest.version>
+        <jackson.oldest.version>3.1.4</jackson.oldest.version>
     </properties>
 
     <dependencies>
         <dependency>
-            <groupId>com.fasterxml.jackson.core</groupId>
+            <groupId>tools.jackson.core</groupId>
             <artifactId>jackson-databind</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>com.fasterxml.jackson.datatype</groupId>
-            <artifactId>jackson-datatype-jsr310</artifactId>
         </dependency>
         <dependency>
             <groupId>org.jspecify</groupId>
@@ -120,13 +116,14 @@
                                     <groups>!ci</groups>
                                     <reportNameSuffix>oldest-jackson</reportNameSuffix>
                                     <classpathDependencyExcludes>
-                                        <exclude>com.fasterxml.jackson.*:*</exclude>
+                                        <exclude>com.fasterxml.jackson.core:*</exclude>
+                                        <exclude>tools.jackson.core:*</exclude>
                                     </classpathDependencyExcludes>
                                     <additionalClasspathDependencies>
-                                        <!-- It depends on Jackson's other three jars. -->
+                                        <!-- It depends on Jackson's other two jars. -->
                                         <dependency>
-                                            <groupId>com.fasterxml.jackson.datatype</groupId>
-                                            <artifactId>jackson-datatype-jsr310</artifactId>
+                                            <groupId>tools.jackson.core</groupId>
+                                            <artifactId>jackson-databind</artifactId>
                                             <version>${jackson.oldest.version}</version>
                                         </dependency>
                                     </additionalClasspathDependencies>

@@ -1,10 +1,10 @@
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.client.BlockingCoterie;
 import coterie.client.BlockingStrongBucket;
 import coterie.client.Codec;
 import coterie.client.Coterie;
 import coterie.client.KeyParts;
 import java.util.Locale;
+import tools.jackson.databind.node.ObjectNode;
 
 class Devices {
     final BlockingCoterie coterie = Coterie.of(System.getenv("COTERIE_URL").split(",")).blocking();

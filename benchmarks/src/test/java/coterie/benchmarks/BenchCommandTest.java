@@ -2,8 +2,6 @@ package coterie.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.benchmarks.load.ClassPathLauncher;
 import coterie.benchmarks.load.FakeCluster;
 import coterie.benchmarks.load.ProcessCluster;
@@ -26,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 @Tag("ci")
 class BenchCommandTest {
@@ -198,7 +198,7 @@ class BenchCommandTest {
     @Test
     void runsOfVariantsAreInterleaved() throws IOException {
         JsonNode document = bench("--runs", "2", "--compare", "mix=C", "mix=W");
-        assertThat(document.at("/runs").findValuesAsText("variant"))
+        assertThat(document.at("/runs").findValuesAsString("variant"))
                 .containsExactly("mix=C", "mix=W", "mix=C", "mix=W");
         assertThat(document.at("/variants/0/ratio").doubleValue()).isEqualTo(1);
         assertThat(document.at("/runs/1/read/operations").longValue()).isZero();

@@ -132,7 +132,10 @@ class ModulesTest {
                                 .or(inModule("storage"))
                                 .or(inModule("ring"))
                                 .or(JDK_AND_JSPECIFY)
-                                .or(resideInAPackage("com.fasterxml.jackson..")))
+                                .or(
+                                        resideInAnyPackage(
+                                                "tools.jackson..",
+                                                "com.fasterxml.jackson.annotation..")))
                 .check(productionClasses);
     }
 
@@ -144,7 +147,10 @@ class ModulesTest {
                 .onlyDependOnClassesThat(
                         inModule("clients/java")
                                 .or(JDK_AND_JSPECIFY)
-                                .or(resideInAPackage("com.fasterxml.jackson..")))
+                                .or(
+                                        resideInAnyPackage(
+                                                "tools.jackson..",
+                                                "com.fasterxml.jackson.annotation..")))
                 .check(productionClasses);
     }
 

@@ -92,6 +92,7 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
+import tools.jackson.core.JacksonException;
 
 /** The entry point of {@code ./coterie}. */
 @Command(
@@ -384,6 +385,11 @@ public final class Main implements Runnable {
                 IOException cause = Objects.requireNonNull(unchecked.getCause());
                 err.accept("coterie: " + FileProblem.reason(cause));
             }
+            case JacksonException json ->
+                    err.accept(
+                            ProblemException.badResponse(
+                                            "the response is not the expected document", json)
+                                    .describe());
             case InvalidPathException name ->
                     err.accept("coterie: '" + name.getInput() + "' is not a valid file name");
             case InvalidSettingException invalid -> {

@@ -1,7 +1,5 @@
 package coterie.verify;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.BlockingBucket;
 import coterie.client.BlockingStrongBucket;
 import coterie.client.Bucket;
@@ -48,6 +46,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Runs a bounded workload on dedicated keys, and checks every response. An instance runs only once.
@@ -220,9 +220,9 @@ public final class Canary {
                             .join()
                             .successful()
                             .json();
-            return properties.path("quorum").asText().equals("strict")
-                    && properties.path("r").asText().equals("quorum")
-                    && properties.path("w").asText().equals("quorum");
+            return properties.path("quorum").asString().equals("strict")
+                    && properties.path("r").asString().equals("quorum")
+                    && properties.path("w").asString().equals("quorum");
         } catch (CompletionException | CoterieException _) {
             return false;
         }
@@ -568,11 +568,11 @@ public final class Canary {
         for (JsonNode replica : primariesInAllRegions(key)) {
             Response response =
                     client.send(
-                                    Request.of("GET", path(key) + "?replica=" + replica.asText())
+                                    Request.of("GET", path(key) + "?replica=" + replica.asString())
                                             .with("Accept", "application/vnd.coterie.object+json"))
                             .join();
             versionsByReplica.put(
-                    replica.asText(),
+                    replica.asString(),
                     response.status() == 404
                             ? List.of()
                             : versionsOf(response.successful().json()));
@@ -587,9 +587,9 @@ public final class Canary {
         return document.path("siblings")
                 .valueStream()
                 .map(sibling ->
-                        sibling.path("dot").asText()
+                        sibling.path("dot").asString()
                                 + (sibling.path("contentType")
-                                                .asText()
+                                                .asString()
                                                 .equals(MapDocument.CONTENT_TYPE)
                                         ? sibling.path("json")
                                         : ""))

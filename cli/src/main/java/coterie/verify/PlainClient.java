@@ -2,7 +2,6 @@ package coterie.verify;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Coterie;
 import coterie.client.CoterieException;
 import coterie.client.Request;
@@ -20,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A client that sends no context and no consistency header, changes nodes with each request, and
@@ -170,10 +170,10 @@ final class PlainClient {
     }
 
     private static boolean matches(JsonNode sibling, Expected expected) {
-        return sibling.path("text").asText().equals(expected.value())
+        return sibling.path("text").asString().equals(expected.value())
                 && (expected.expiry() == null
                         || (sibling.has("expiresAt")
-                                && Instant.parse(sibling.path("expiresAt").asText())
+                                && Instant.parse(sibling.path("expiresAt").asString())
                                         .equals(expected.expiry())));
     }
 
@@ -188,8 +188,8 @@ final class PlainClient {
                 return;
             }
             JsonNode document = page.json();
-            document.path("keys").forEach(key -> listed.add(key.asText()));
-            after = document.hasNonNull("next") ? "&after=" + document.path("next").asText() : "";
+            document.path("keys").forEach(key -> listed.add(key.asString()));
+            after = document.hasNonNull("next") ? "&after=" + document.path("next").asString() : "";
         } while (!after.isEmpty());
         new TreeMap<>(model)
                 .forEach((key, expected) ->

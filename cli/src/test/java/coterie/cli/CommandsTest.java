@@ -2,7 +2,6 @@ package coterie.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.CliResult;
@@ -24,6 +23,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** The commands, run against a cluster of three nodes in this process. */
 class CommandsTest {
@@ -133,7 +133,7 @@ class CommandsTest {
         String context =
                 ResponseJson.parse(siblings.out().getBytes(StandardCharsets.UTF_8))
                         .get("context")
-                        .asText();
+                        .asString();
         assertThat(run("put", "b", "s", "both", "--context", context).status()).isZero();
         assertThat(run("get", "b", "s").out()).isEqualTo("both");
         assertThat(run("put", "b", "other", "x", "--context", context).err())

@@ -2,7 +2,6 @@ package coterie.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.ArchivedClasses;
@@ -29,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Runs the example commands in the documentation, and compares their output with the documented
@@ -260,8 +260,8 @@ class DocumentationExamplesTest {
         JsonNode cluster = ResponseJson.parse(new ApiClient(url).get("/v1/cluster").body());
         Map<String, String> peers = new LinkedHashMap<>();
         for (JsonNode member : cluster.path("members")) {
-            String number = member.path("id").asText().substring(1);
-            peers.put("127.0.0.1:910" + number, member.path("peer").asText());
+            String number = member.path("id").asString().substring(1);
+            peers.put("127.0.0.1:910" + number, member.path("peer").asString());
         }
         return peers;
     }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.CliResult;
@@ -30,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 /** The history of {@code verify --history}. */
 @Tag("ci")
@@ -72,9 +72,9 @@ class HistoryRecorderTest {
             assertThat(
                             calls.stream()
                                     .map(call ->
-                                            call.path("setting").asText()
+                                            call.path("setting").asString()
                                                     + " "
-                                                    + call.path("op").asText()))
+                                                    + call.path("op").asString()))
                     .containsOnly(
                             "strict read",
                             "strict write",
@@ -86,7 +86,7 @@ class HistoryRecorderTest {
                             calls.stream()
                                     .filter(call -> call.has("value"))
                                     .map(call ->
-                                            call.path("key").asText() + " " + call.path("value")))
+                                            call.path("key").asString() + " " + call.path("value")))
                     .doesNotHaveDuplicates();
             assertThat(cluster.run(0, "keys", "coterie-verify").assertSuccess()).isEmpty();
         }
@@ -151,7 +151,7 @@ class HistoryRecorderTest {
             node.stop(0);
         }
 
-        assertThat(out.toString(UTF_8).lines().map(line -> parse(line).path("event").asText()))
+        assertThat(out.toString(UTF_8).lines().map(line -> parse(line).path("event").asString()))
                 .containsExactly("call", expected);
     }
 

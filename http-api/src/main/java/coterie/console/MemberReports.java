@@ -1,9 +1,5 @@
 package coterie.console;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
@@ -30,6 +26,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Gathers a report from each member, and serves this node's reports to other members. Thread-safe.
@@ -44,7 +44,7 @@ public final class MemberReports {
 
     /** Lenient about unknown fields, because a later version may add fields to a report. */
     private static final JsonMapper JSON =
-            JsonMapper.builder()
+            JsonMapper.builderWithJackson2Defaults()
                     .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                     .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
                     .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
@@ -77,7 +77,7 @@ public final class MemberReports {
             return new Topic<>(name, type, timeout, List.of(field));
         }
 
-        T parse(String text) throws JsonProcessingException {
+        T parse(String text) {
             if (optionalLists.isEmpty()) {
                 return JSON.readValue(text, type);
             }
@@ -233,7 +233,7 @@ public final class MemberReports {
             return new MemberResponse<>(
                     report.state(),
                     report.state() == ReplicaState.OK ? topic.parse(report.text()) : null);
-        } catch (JsonProcessingException _) {
+        } catch (JacksonException _) {
             return new MemberResponse<>(ReplicaState.FAILED, null);
         }
     }

@@ -1,8 +1,6 @@
 package coterie.console;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
-import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import coterie.cluster.status.Health;
 import coterie.cluster.status.Lag;
 import coterie.console.MemberReports.MemberResponse;
@@ -27,6 +25,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.annotation.JsonSerialize;
+import tools.jackson.databind.ser.std.ToStringSerializer;
 
 /**
  * The document that presents a {@link ClusterSafety}.

@@ -1,7 +1,5 @@
 package coterie.http;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.http.admin.BucketRoutes;
 import coterie.http.keys.body.ContextTokens;
@@ -11,6 +9,8 @@ import coterie.storage.version.Siblings;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Builds the API's JSON documents for an export that reads backups instead of a cluster. */
 public final class ExportDocuments {
@@ -28,7 +28,7 @@ public final class ExportDocuments {
 
     /** The properties of each bucket, as the API returns them. */
     public static SortedMap<String, JsonNode> allProperties(Map<String, BucketProperties> buckets) {
-        JsonMapper json = new JsonMapper();
+        JsonMapper json = JsonMapper.shared();
         SortedMap<String, JsonNode> documents = new TreeMap<>();
         buckets.forEach((bucket, properties) ->
                 documents.put(bucket, json.valueToTree(properties(properties))));

@@ -31,12 +31,12 @@ public class BadInputTest {
             RawClient.Response response, int status, String code, String... expectedDetails) {
         assertThat(response.status()).as(response.text()).isEqualTo(status);
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
-        assertThat(response.json().get("type").asText()).isEqualTo("urn:coterie:problem:" + code);
+        assertThat(response.json().get("type").asString()).isEqualTo("urn:coterie:problem:" + code);
         assertThat(response.json().get("status").asInt()).isEqualTo(status);
-        assertThat(response.json().get("title").asText()).isNotEmpty();
-        assertThat(response.json().get("detail").asText()).isNotEmpty();
+        assertThat(response.json().get("title").asString()).isNotEmpty();
+        assertThat(response.json().get("detail").asString()).isNotEmpty();
         for (String part : expectedDetails) {
-            assertThat(response.json().get("detail").asText()).contains(part);
+            assertThat(response.json().get("detail").asString()).contains(part);
         }
     }
 

@@ -86,8 +86,8 @@ class HttpApiPageTest {
                 .properties()
                 .forEach(path ->
                         path.getValue()
-                                .fieldNames()
-                                .forEachRemaining(name -> {
+                                .propertyNames()
+                                .forEach(name -> {
                                     if (!name.equals("parameters")) {
                                         described.add(
                                                 name.toUpperCase(Locale.ROOT)
@@ -182,7 +182,7 @@ class HttpApiPageTest {
         OpenApi.DOCUMENT
                 .get("paths")
                 .findValues("responses")
-                .forEach(responses -> responses.fieldNames().forEachRemaining(described::add));
+                .forEach(responses -> responses.propertyNames().forEach(described::add));
         described.removeIf(status -> !status.matches("[123].*"));
         Set<String> documented = new TreeSet<>();
         PAGE.rows("## Statuses")
@@ -195,9 +195,9 @@ class HttpApiPageTest {
     void openApiGivesNoHeaderButTheTimeoutADefault() {
         assertThat(OpenApi.DOCUMENT.findParents("in"))
                 .filteredOn(parameter ->
-                        parameter.get("in").asText().equals("header")
+                        parameter.get("in").asString().equals("header")
                                 && parameter.path("schema").has("default"))
-                .map(parameter -> parameter.get("name").asText())
+                .map(parameter -> parameter.get("name").asString())
                 .containsOnly("Coterie-Timeout-Ms");
     }
 }

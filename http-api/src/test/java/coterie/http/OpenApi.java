@@ -2,8 +2,6 @@ package coterie.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -12,6 +10,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Validates the responses that tests receive against {@code openapi.json}. */
 final class OpenApi {
@@ -111,7 +111,7 @@ final class OpenApi {
 
     private static JsonNode resolved(JsonNode node) {
         JsonNode reference = node.get("$ref");
-        return reference == null ? node : DOCUMENT.at(reference.textValue().substring(1));
+        return reference == null ? node : DOCUMENT.at(reference.stringValue(null).substring(1));
     }
 
     /**
@@ -137,7 +137,7 @@ final class OpenApi {
             return jsonPath + " is " + value + ", which is not " + schema;
         }
         for (JsonNode name : schema.path("required")) {
-            if (value.isObject() && !value.has(name.textValue())) {
+            if (value.isObject() && !value.has(name.stringValue(null))) {
                 return jsonPath + " lacks " + name;
             }
         }
@@ -180,10 +180,10 @@ final class OpenApi {
             }
             return false;
         }
-        return switch (type.asText()) {
+        return switch (type.asString()) {
             case "object" -> value.isObject();
             case "array" -> value.isArray();
-            case "string" -> value.isTextual();
+            case "string" -> value.isString();
             case "integer" -> value.isIntegralNumber();
             case "number" -> value.isNumber();
             case "boolean" -> value.isBoolean();

@@ -1,7 +1,5 @@
 package coterie.http;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.ring.await.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -14,6 +12,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * An HTTP/1.1 client that gives a test control over every byte sent. Responses to {@code request}
@@ -60,11 +60,7 @@ public final class RawClient implements AutoCloseable {
         }
 
         public JsonNode json() {
-            try {
-                return new ObjectMapper().readTree(body);
-            } catch (IOException e) {
-                throw new UncheckedIOException(text(), e);
-            }
+            return JsonMapper.shared().readTree(body);
         }
     }
 

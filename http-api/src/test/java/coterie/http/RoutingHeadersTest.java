@@ -48,7 +48,7 @@ class RoutingHeadersTest {
 
     @Test
     void responsesNameTheClusterByItsCurrentId() {
-        String bootstrapId = api.request("GET", "/v1/cluster").json().path("cluster").asText();
+        String bootstrapId = api.request("GET", "/v1/cluster").json().path("cluster").asString();
         assertThat(api.request("GET", "/health/live").header("Coterie-Cluster"))
                 .isEqualTo(bootstrapId);
 
@@ -62,7 +62,7 @@ class RoutingHeadersTest {
 
     @Test
     void aRequestForAnotherClusterIsRejected() {
-        String id = api.request("GET", "/v1/cluster").json().path("cluster").asText();
+        String id = api.request("GET", "/v1/cluster").json().path("cluster").asString();
         for (String path :
                 List.of(
                         "/health/ready",

@@ -2,8 +2,6 @@ package coterie.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import coterie.config.Configuration;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
@@ -17,6 +15,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** Checks that the Dockerfile and the Compose file agree. The long part "hosts" runs them. */
 @Tag("ci")
@@ -41,7 +41,7 @@ class DockerTest {
                 .results()
                 .forEach(variable -> environment.put(variable.group(1), variable.group(2)));
         composeFileAt("/x-node/environment")
-                .forEachEntry((name, value) -> environment.put(name, value.asText()));
+                .forEachEntry((name, value) -> environment.put(name, value.asString()));
         return environment;
     }
 
@@ -51,7 +51,7 @@ class DockerTest {
         for (String id : NODES) {
             JsonNode service = composeFileAt("/services/" + id);
             assertThat(service.get("command"))
-                    .map(JsonNode::asText)
+                    .map(JsonNode::asString)
                     .containsExactly("serve", "--id", id);
             SettingSources sources =
                     new SettingSources().environment(environment, Assertions::fail);
@@ -63,10 +63,10 @@ class DockerTest {
             assertThat(node.initialMembers().get(node.id()))
                     .hasToString(id + ":" + node.peer().port());
             assertThat(service.get("ports"))
-                    .map(JsonNode::asText)
+                    .map(JsonNode::asString)
                     .containsExactly(id.replace("n", "127.0.0.1:810") + ":" + node.http().port());
             assertThat(service.get("volumes"))
-                    .map(JsonNode::asText)
+                    .map(JsonNode::asString)
                     .containsExactly(id + ":" + environment.get("COTERIE_DATA"));
         }
     }

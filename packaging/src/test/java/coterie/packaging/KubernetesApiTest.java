@@ -3,8 +3,6 @@ package coterie.packaging;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.ring.ports.TestPorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +15,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Applies the manifests to a real API server, with its controllers and scheduler. */
 @Tag("long")
@@ -77,7 +77,7 @@ class KubernetesApiTest {
         shell.run(APPLY + MANIFESTS);
         awaitScheduledPods(3);
 
-        assertThat(get(shell, "pods").findValuesAsText("nodeName"))
+        assertThat(get(shell, "pods").findValuesAsString("nodeName"))
                 .map(machine -> machine.charAt(0))
                 .containsExactlyInAnyOrder('a', 'b', 'c');
     }
@@ -120,7 +120,7 @@ class KubernetesApiTest {
             String arguments =
                     job.findValue("args")
                             .valueStream()
-                            .map(word -> localize(word.asText()).replace("s3://", ""))
+                            .map(word -> localize(word.asString()).replace("s3://", ""))
                             .collect(Collectors.joining(" "));
 
             Shell backup = container(shell, job);
@@ -136,9 +136,9 @@ class KubernetesApiTest {
 
     /** Stands in for the kubelet: returns a shell with the pod's variables and mounted files. */
     private Shell container(Shell kubectl, JsonNode pod) throws Exception {
-        Path root = directory.resolve(pod.at("/metadata/name").asText());
+        Path root = directory.resolve(pod.at("/metadata/name").asString());
         for (JsonNode mount : pod.findValue("volumeMounts")) {
-            Path target = root.resolve(mount.get("mountPath").asText().substring(1));
+            Path target = root.resolve(mount.get("mountPath").asString().substring(1));
             for (JsonNode volume : pod.at("/spec/volumes")) {
                 if (volume.get("name").equals(mount.get("name"))) {
                     mount(kubectl, volume, Files.createDirectories(target));
@@ -148,12 +148,12 @@ class KubernetesApiTest {
         String javaOptions = "-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=../hosts";
         Shell shell = new Shell(root).with("COTERIE_JAVA_OPTS", javaOptions);
         for (JsonNode variable : pod.findValue("env")) {
-            String field = "/" + variable.findPath("fieldPath").asText().replace('.', '/');
-            String value = variable.path("value").asText(pod.at(field).asText());
+            String field = "/" + variable.findPath("fieldPath").asString().replace('.', '/');
+            String value = variable.path("value").asString(pod.at(field).asString());
             for (Map.Entry<String, String> earlier : shell.environment().entrySet()) {
                 value = value.replace("$(" + earlier.getKey() + ")", earlier.getValue());
             }
-            shell = shell.with(variable.get("name").asText(), localize(value));
+            shell = shell.with(variable.get("name").asString(), localize(value));
         }
         return shell;
     }
@@ -163,16 +163,16 @@ class KubernetesApiTest {
             JsonNode map = get(kubectl, "configmap " + volume.at("/configMap/name"));
             for (Map.Entry<String, JsonNode> file : map.get("data").properties()) {
                 Files.writeString(
-                        target.resolve(file.getKey()), localize(file.getValue().asText()));
+                        target.resolve(file.getKey()), localize(file.getValue().asString()));
             }
         } else if (volume.has("secret")) {
             JsonNode secret = get(kubectl, "secret " + volume.at("/secret/secretName"));
-            List<String> selected = volume.findValuesAsText("key");
+            List<String> selected = volume.findValuesAsString("key");
             for (Map.Entry<String, JsonNode> file : secret.get("data").properties()) {
                 if (selected.isEmpty() || selected.contains(file.getKey())) {
                     Files.write(
                             target.resolve(file.getKey()),
-                            Base64.getDecoder().decode(file.getValue().asText()));
+                            Base64.getDecoder().decode(file.getValue().asString()));
                 }
             }
         }

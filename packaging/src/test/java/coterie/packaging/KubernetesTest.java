@@ -2,8 +2,6 @@ package coterie.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import coterie.cli.Main;
 import coterie.config.Configuration;
 import coterie.config.NodeIdentity;
@@ -27,6 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** Checks the settings of the image and the manifests, and runs the scripts with fake commands. */
 @Tag("ci")
@@ -53,13 +53,13 @@ class KubernetesTest {
             shell =
                     variable.has("value")
                             ? shell.with(
-                                    variable.get("name").asText(),
-                                    withTestPaths(variable.get("value").asText()))
+                                    variable.get("name").asString(),
+                                    withTestPaths(variable.get("value").asString()))
                             : shell;
         }
         Files.writeString(
                 directory.resolve("coterie.yaml"),
-                withTestPaths(manifest("ConfigMap").at("/data/coterie.yaml").asText()));
+                withTestPaths(manifest("ConfigMap").at("/data/coterie.yaml").asString()));
         shell.run(
                 """
                 echo abcdefghijklmnopqrstuvwxyz | tee secret root-token token dynamodb-key
@@ -97,16 +97,16 @@ class KubernetesTest {
                                         .resolve("kubernetes/backup.yaml")
                                         .toFile());
         String[] arguments =
-                job.findValue("args").valueStream().map(JsonNode::asText).toArray(String[]::new);
+                job.findValue("args").valueStream().map(JsonNode::asString).toArray(String[]::new);
 
         var command = Main.commands().parseArgs(arguments).subcommand();
 
         JsonNode service = manifest("Service");
-        assertThat(job.findValue("env").findValue("value").asText())
+        assertThat(job.findValue("env").findValue("value").asString())
                 .isEqualTo(
                         "http://%s:%s",
-                        service.at("/metadata/name").asText(), service.findValue("port"));
-        assertThat(job.findValuesAsText("mountPath"))
+                        service.at("/metadata/name").asString(), service.findValue("port"));
+        assertThat(job.findValuesAsString("mountPath"))
                 .contains(command.matchedOption("--work").stringValues().getFirst());
         assertThat(job.findValue("labels")).isNotEqualTo(service.findValue("selector"));
     }
@@ -125,7 +125,7 @@ class KubernetesTest {
                                         .toFile())
                         .readAll()
                         .stream()
-                        .filter(document -> document.path("kind").asText().equals(kind))
+                        .filter(document -> document.path("kind").asString().equals(kind))
                         .findFirst()
                         .orElseThrow();
     }
@@ -133,7 +133,7 @@ class KubernetesTest {
     private static String commandAt(String pointer) throws IOException {
         return containerSpecAt(pointer + "/command")
                 .valueStream()
-                .map(word -> word.asText().replace("/opt/coterie", "\"$SOURCES\""))
+                .map(word -> word.asString().replace("/opt/coterie", "\"$SOURCES\""))
                 .collect(Collectors.joining(" "));
     }
 
@@ -174,7 +174,7 @@ class KubernetesTest {
     void aPodListensOnTheManifestsPortsAndContactsAnotherPod() throws Exception {
         storeNodeId("coterie-0");
         NodeIdentity node = startPod(fakePod("coterie-0"));
-        assertThat(manifest("StatefulSet").findValuesAsText("containerPort"))
+        assertThat(manifest("StatefulSet").findValuesAsString("containerPort"))
                 .containsExactly("" + node.http().port(), "" + node.peer().port());
         assertThat(node.join()).asString().contains("coterie-1.coterie-peers.ns.svc:9101");
         assertThat(manifest("PodDisruptionBudget").at("/spec/selector"))
@@ -318,7 +318,7 @@ class KubernetesTest {
 
     @Test
     void anUpdateRestartsAReadyPodOnlyWhileAllOthersAreAvailable() throws Exception {
-        assertThat(manifest("StatefulSet").at("/spec/updateStrategy/type").asText())
+        assertThat(manifest("StatefulSet").at("/spec/updateStrategy/type").asString())
                 .isEqualTo("OnDelete");
         String rounds =
                 """
@@ -494,7 +494,7 @@ class KubernetesTest {
     /** After a full stop, no pod is ready until a majority of them have found each other. */
     @Test
     void podsStartAndFindEachOtherWhileNoneIsReady() throws IOException {
-        assertThat(manifest("StatefulSet").at("/spec/podManagementPolicy").asText())
+        assertThat(manifest("StatefulSet").at("/spec/podManagementPolicy").asString())
                 .isEqualTo("Parallel");
         assertThat(Shell.PACKAGING_DIRECTORY.resolve("kubernetes/coterie.yaml"))
                 .content()

@@ -3,7 +3,6 @@ package coterie.packaging;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import coterie.client.Coterie;
 import coterie.client.Request;
 import coterie.config.Settings;
@@ -24,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** Checks the alerts and the dashboard against the metrics of a running node, and the manual. */
 @Tag("ci")
@@ -63,7 +63,7 @@ class MonitoringTest {
     private static List<String> queries(String file) throws IOException {
         return new YAMLMapper()
                 .readTree(Shell.PACKAGING_DIRECTORY.resolve("monitoring/" + file).toFile())
-                .findValuesAsText("expr");
+                .findValuesAsString("expr");
     }
 
     @ParameterizedTest
@@ -94,9 +94,10 @@ class MonitoringTest {
         assertThat(new YAMLMapper().readTree(alerts.toFile()).findParents("alert"))
                 .isNotEmpty()
                 .allSatisfy(rule -> {
-                    String runbook = rule.at("/annotations/runbook").asText();
+                    String runbook = rule.at("/annotations/runbook").asString();
                     assertThat(runbook).matches(".+\\.md#.+");
-                    assertThat(section(runbook)).contains("`" + rule.path("alert").asText() + "`");
+                    assertThat(section(runbook))
+                            .contains("`" + rule.path("alert").asString() + "`");
                 });
     }
 

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Installs each package, starts a node, and writes and reads a value. */
 @Tag("ci")
@@ -147,7 +147,7 @@ class PackagesTest {
                             new JsonMapper()
                                     .readTree(home.resolve("licenses/bom.json").toFile())
                                     .path("components")
-                                    .findValuesAsText("name"))
+                                    .findValuesAsString("name"))
                     .containsAll(names);
         }
     }

@@ -1,7 +1,5 @@
 package coterie.benchmarks.endtoend;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.client.Batch;
 import coterie.client.BlockingBucket;
 import coterie.client.Codec;
@@ -17,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** The Java program of {@link ClientsExperiment}. */
 final class JavaClientLoad {

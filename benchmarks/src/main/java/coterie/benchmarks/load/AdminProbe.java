@@ -1,7 +1,5 @@
 package coterie.benchmarks.load;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.ring.Partitioner;
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -14,6 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Queries the cluster under test over HTTP for the information that benchmarks need. */
 public final class AdminProbe implements AutoCloseable {
@@ -59,7 +60,7 @@ public final class AdminProbe implements AutoCloseable {
         JsonNode ring = get(endpoints.getFirst(), "/v1/cluster/ring");
         List<int[]> byPartition = new ArrayList<>();
         for (JsonNode partition : ring.path("partitions")) {
-            byPartition.add(replicaEndpoints(partition, ring.path("n").intValue(), endpointByNode));
+            byPartition.add(replicaEndpoints(partition, ring.path("n").asInt(), endpointByNode));
         }
         Partitioner partitioner = new Partitioner(byPartition.size());
         int[][] byKey = new int[keys][];
@@ -74,7 +75,7 @@ public final class AdminProbe implements AutoCloseable {
         List<Integer> replicas = new ArrayList<>();
         JsonNode preferenceList = partition.path("preferenceList");
         for (int position = 0; position < Math.min(n, preferenceList.size()); position++) {
-            Integer endpoint = endpointByNode.get(preferenceList.get(position).textValue());
+            Integer endpoint = endpointByNode.get(preferenceList.get(position).asString());
             if (endpoint != null) {
                 replicas.add(endpoint);
             }
@@ -91,13 +92,13 @@ public final class AdminProbe implements AutoCloseable {
     private Map<String, Integer> endpointByNode() throws IOException, InterruptedException {
         Map<String, Integer> endpointByNode = new HashMap<>();
         for (JsonNode member : get(endpoints.getFirst(), "/v1/cluster").path("members")) {
-            if (!member.path("http").isTextual()) {
+            if (!member.path("http").isString()) {
                 continue;
             }
-            Endpoint advertised = Endpoint.parse(member.path("http").textValue());
+            Endpoint advertised = Endpoint.parse(member.path("http").asString());
             for (int i = 0; i < endpoints.size(); i++) {
                 if (endpoints.get(i).address().equals(advertised.address())) {
-                    endpointByNode.put(member.path("id").asText(), i);
+                    endpointByNode.put(member.path("id").asString(), i);
                 }
             }
         }
@@ -108,7 +109,7 @@ public final class AdminProbe implements AutoCloseable {
     public boolean isLeader(int node) throws IOException, InterruptedException {
         return get(endpoints.get(node), "/v1/cluster")
                 .path("leader")
-                .asText()
+                .asString()
                 .equals(ProcessCluster.nodeId(node));
     }
 
@@ -119,8 +120,8 @@ public final class AdminProbe implements AutoCloseable {
                 && cluster.path("members")
                         .valueStream()
                         .anyMatch(member ->
-                                member.path("id").asText().equals(id)
-                                        && member.path("state").asText().equals("active"));
+                                member.path("id").asString().equals(id)
+                                        && member.path("state").asString().equals("active"));
     }
 
     /** Fetches a page from a node of any store. It is empty unless 200 is returned in time. */
@@ -139,7 +140,7 @@ public final class AdminProbe implements AutoCloseable {
 
     /** The number of records that a node stores. */
     public long keyCount(int node) throws IOException, InterruptedException {
-        return get(endpoints.get(node), "/v1/node").at("/storage/keys").longValue();
+        return get(endpoints.get(node), "/v1/node").at("/storage/keys").asLong();
     }
 
     /**
@@ -165,7 +166,11 @@ public final class AdminProbe implements AutoCloseable {
         if (response.statusCode() / STATUS_CLASS_DIVISOR != SUCCESS_STATUS_CLASS) {
             throw new IOException(request.uri() + " returned status " + response.statusCode());
         }
-        return json.readTree(response.body());
+        try {
+            return json.readTree(response.body());
+        } catch (JacksonException e) {
+            throw new IOException(request.uri() + " did not return JSON", e);
+        }
     }
 
     private HttpResponse<byte[]> send(HttpRequest request)

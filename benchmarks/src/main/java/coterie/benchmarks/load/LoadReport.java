@@ -4,8 +4,6 @@ import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
 import static coterie.benchmarks.harness.Formats.percent;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.benchmarks.charts.BarGridChart;
 import coterie.benchmarks.harness.Formats;
 import coterie.benchmarks.harness.PairedRatio;
@@ -21,6 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The results of {@code ./coterie bench} as text, Markdown, CSV, JSON and charts. */
 public final class LoadReport {

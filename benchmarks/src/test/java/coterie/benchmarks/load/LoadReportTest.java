@@ -2,8 +2,6 @@ package coterie.benchmarks.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.benchmarks.load.workload.ClientOperation;
 import coterie.benchmarks.load.workload.PayloadGenerator;
 import coterie.benchmarks.load.workload.ServerResponse;
@@ -16,6 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 @Tag("ci")
 class LoadReportTest {

@@ -1,6 +1,5 @@
 package coterie.cli.admin;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
@@ -13,6 +12,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
 
 @Command(
         name = "upgrade",
@@ -46,7 +46,7 @@ public final class UpgradeCommand implements Subcommand {
         List<String> changedBuckets = UpgradeText.changedBuckets(upgrade);
         if (makesFinal) {
             // A node that is not upgraded yet would report its own version as final.
-            String nodeVersion = upgrade.path("nodeVersion").asText();
+            String nodeVersion = upgrade.path("nodeVersion").asString();
             if (!nodeVersion.equals(ClusterVersion.LATEST.label())) {
                 throw new ProblemException(
                         "coterie: the node has version %s and this command %s; upgrade both first"

@@ -2,11 +2,11 @@ package coterie.cli.api;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.List;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Parses the JSON responses of the admin API, also from a newer node: unknown fields are ignored,
@@ -17,9 +17,9 @@ public final class AdminDocuments {
 
     private static final JsonSetter.Value EMPTY = JsonSetter.Value.forValueNulls(Nulls.AS_EMPTY);
     private static final JsonMapper MAPPER =
-            JsonMapper.builder()
+            JsonMapper.builderWithJackson2Defaults()
                     .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                    .withConfigOverride(List.class, lists -> lists.setSetterInfo(EMPTY))
+                    .withConfigOverride(List.class, lists -> lists.setNullHandling(EMPTY))
                     .build();
 
     private AdminDocuments() {}
@@ -30,7 +30,7 @@ public final class AdminDocuments {
             if (tree.isObject()) {
                 return MAPPER.treeToValue(tree, type);
             }
-        } catch (JsonProcessingException _) {
+        } catch (JacksonException _) {
             // It is reported below, like JSON that is not an object.
         }
         throw ProblemException.badResponse("the response is not the expected document", null);

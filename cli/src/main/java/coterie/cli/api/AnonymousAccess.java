@@ -1,10 +1,10 @@
 package coterie.cli.api;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.metadata.Credential;
 import coterie.cluster.metadata.Grant;
 import coterie.document.TokensDocument;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 
 /** What a cluster allows without an access token. */
 public record AnonymousAccess(List<String> roles) {
@@ -17,8 +17,8 @@ public record AnonymousAccess(List<String> roles) {
     public static AnonymousAccess of(ApiClient api) {
         JsonNode caller = api.caller();
         return new AnonymousAccess(
-                caller.path("name").asText().equals(Credential.ANONYMOUS)
-                        ? caller.path("roles").valueStream().map(JsonNode::asText).toList()
+                caller.path("name").asString().equals(Credential.ANONYMOUS)
+                        ? caller.path("roles").valueStream().map(JsonNode::asString).toList()
                         : holders(api).stream()
                                 .filter(holder -> holder.name().equals(Credential.ANONYMOUS))
                                 .flatMap(holder -> holder.roles().stream())

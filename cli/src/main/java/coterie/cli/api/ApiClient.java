@@ -1,9 +1,5 @@
 package coterie.cli.api;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import coterie.client.Coterie;
 import coterie.client.CoterieException;
 import coterie.client.Request;
@@ -12,7 +8,6 @@ import coterie.cluster.metadata.Grant;
 import coterie.document.ClusterDocument;
 import coterie.http.protocol.PercentEncoding;
 import coterie.ring.Key;
-import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -34,6 +29,12 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * The commands' wrapper around the Java client. Each call blocks until its response arrives.
@@ -257,15 +258,16 @@ public final class ApiClient {
          */
         private Map<String, String> topLevelFields() {
             Map<String, String> fields = new HashMap<>();
-            try (JsonParser parser = new JsonFactory().createParser(body)) {
+            try (JsonParser parser =
+                    new JsonFactory().createParser(ObjectReadContext.empty(), body)) {
                 parser.nextToken();
-                while (parser.nextFieldName() != null) {
+                while (parser.nextName() != null) {
                     parser.nextToken();
-                    fields.put(parser.currentName(), parser.getText());
+                    fields.put(parser.currentName(), parser.getString());
                     parser.skipChildren();
                 }
                 return Collections.unmodifiableMap(fields);
-            } catch (IOException _) {
+            } catch (JacksonException _) {
                 return Map.of();
             }
         }
@@ -468,12 +470,12 @@ public final class ApiClient {
     public void requireRole(Grant.Role role, Collection<String> buckets) {
         JsonNode caller = caller();
         List<Grant> grants = new ArrayList<>();
-        caller.path("roles").forEach(text -> grants.add(Grant.parse(text.asText())));
+        caller.path("roles").forEach(text -> grants.add(Grant.parse(text.asString())));
         for (String bucket : buckets) {
             if (grants.stream().noneMatch(grant -> grant.allows(role, bucket))) {
                 throw ProblemException.forbidden(
                         "this command requires the role %s:%s, but '%s' has %s; nothing was changed"
-                                .formatted(role, bucket, caller.path("name").asText(), grants));
+                                .formatted(role, bucket, caller.path("name").asString(), grants));
             }
         }
     }
@@ -503,7 +505,7 @@ public final class ApiClient {
 
     /** Resolves the {@code r} or {@code w} of a bucket's properties. */
     public static int quorumSize(JsonNode count, int n) {
-        return switch (count.asText()) {
+        return switch (count.asString()) {
             case "all" -> n;
             case "quorum" -> n / 2 + 1;
             default -> count.asInt(1);
@@ -524,7 +526,7 @@ public final class ApiClient {
         return safetyOfMembers()
                 .valueStream()
                 .filter(node -> node.path("losses").asLong() > 0)
-                .map(node -> node.path("id").asText())
+                .map(node -> node.path("id").asString())
                 .toList();
     }
 

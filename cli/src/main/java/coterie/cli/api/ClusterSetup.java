@@ -1,6 +1,5 @@
 package coterie.cli.api;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.document.ClusterDocument.Member;
 import coterie.features.strong.lock.FencingFloor;
 import coterie.http.protocol.Json;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import tools.jackson.databind.JsonNode;
 
 /** Changes the metadata of a cluster that is about to receive another cluster's data. */
 public record ClusterSetup(MemberClients clients, List<Member> members) {

@@ -2,12 +2,12 @@ package coterie.cli.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Calls the DynamoDB API with a command's access token, in place of a signature. Thread-safe. */
 public record DynamoClient(ApiClient api) {
@@ -47,7 +47,7 @@ public record DynamoClient(ApiClient api) {
         ObjectNode request = object();
         while (true) {
             JsonNode page = call("ListTables", request);
-            page.path("TableNames").forEach(name -> names.add(name.asText()));
+            page.path("TableNames").forEach(name -> names.add(name.asString()));
             if (!page.hasNonNull("LastEvaluatedTableName")) {
                 return names;
             }

@@ -58,7 +58,7 @@ public record MemberClients(ApiClient anyNode, List<ApiClient> urlClients) {
     }
 
     private static String idOf(ApiClient node) {
-        return node.getJson("/v1/node").path("id").asText();
+        return node.getJson("/v1/node").path("id").asString();
     }
 
     /** The members of a new cluster learn its id one after the other, so ids may differ briefly. */

@@ -1,12 +1,12 @@
 package coterie.cli.api;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import coterie.client.internal.ProblemCodes;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * Thrown when the cluster returns a problem document, or a command fails for a reason of its own.
@@ -74,14 +74,14 @@ public final class ProblemException extends RequestException {
 
     /** The problem document's {@code detail}, or an empty string. */
     public String detail() {
-        return document.path("detail").asText();
+        return document.path("detail").asString("");
     }
 
     /** The distinct states of the replicas in a quorum failure. */
     public Set<String> replicaStates() {
         return document.path("replicas")
                 .valueStream()
-                .map(JsonNode::asText)
+                .map(JsonNode::asString)
                 .collect(Collectors.toSet());
     }
 
@@ -108,15 +108,15 @@ public final class ProblemException extends RequestException {
         Optional<String> code = ProblemCodes.of(document);
         if (code.isPresent()) {
             return new ProblemException(
-                    code.get() + ": " + document.path("detail").asText(),
+                    code.get() + ": " + document.path("detail").asString(""),
                     status,
                     code.get(),
                     document);
         }
         if (document.has("__type")) {
-            String name = document.path("__type").asText().replaceFirst(".*#", "");
+            String name = document.path("__type").asString("").replaceFirst(".*#", "");
             return new ProblemException(
-                    name + ": " + document.path("message").asText(),
+                    name + ": " + document.path("message").asString(""),
                     name.equals("ThrottlingException") ? OVERLOADED : status,
                     name,
                     document);

@@ -1,31 +1,34 @@
 package coterie.cli.api;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import java.io.IOException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
 
 /** Parses response bodies. A command that parses none avoids the start-up cost of the mapper. */
 public final class ResponseJson {
 
-    /** An attribute's name may be longer than Jackson allows by default. */
+    /** An attribute's name may be longer, and a value deeper, than Jackson allows by default. */
     public static final JsonMapper MAPPER =
-            new JsonMapper(
-                    JsonFactory.builder()
-                            .streamReadConstraints(
-                                    StreamReadConstraints.builder()
-                                            .maxNameLength(Integer.MAX_VALUE)
-                                            .build())
-                            .build());
+            JsonMapper.builder(
+                            JsonFactory.builderWithJackson2Defaults()
+                                    .streamReadConstraints(
+                                            StreamReadConstraints.builder()
+                                                    .maxNameLength(Integer.MAX_VALUE)
+                                                    .maxNestingDepth(2_000)
+                                                    .build())
+                                    .build())
+                    .configureForJackson2()
+                    .build();
 
     private ResponseJson() {}
 
     public static JsonNode parse(byte[] json) {
         try {
             return MAPPER.readTree(json);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw ProblemException.badResponse("the response is not JSON", e);
         }
     }
@@ -34,7 +37,7 @@ public final class ResponseJson {
     static JsonNode parseOrMissing(byte[] body) {
         try {
             return MAPPER.readTree(body);
-        } catch (IOException _) {
+        } catch (JacksonException _) {
             return MissingNode.getInstance();
         }
     }

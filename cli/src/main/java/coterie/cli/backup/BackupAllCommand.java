@@ -261,7 +261,7 @@ public final class BackupAllCommand implements Subcommand {
         if (keepLast != null) {
             modes.add(BackupWriter.Mode.VERIFY);
         }
-        if (client.client().caller().path("name").asText().equals(Authentication.ROOT.name())) {
+        if (client.client().caller().path("name").asString().equals(Authentication.ROOT.name())) {
             modes.add(BackupWriter.Mode.ROOT_TOKEN);
         }
         return modes.toArray(BackupWriter.Mode[]::new);

@@ -1,6 +1,5 @@
 package coterie.cli.backup;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
@@ -29,6 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Restores a bucket's properties, ordinary keys and strong keys.
@@ -139,7 +139,7 @@ final class BucketRestore implements RestoreTarget {
             String target = space.path(entry.target()) + "?limit=100" + after;
             JsonNode page = get(space, target).json();
             for (JsonNode listed : page.path("keys")) {
-                byte[] key = PercentEncoding.decode(listed.asText());
+                byte[] key = PercentEncoding.decode(listed.asString());
                 api.requireProxyPreservesKeyPath(entry.target(), key);
                 if (get(space, space.path(entry.target(), key)).status() != 404) {
                     return false;
@@ -148,7 +148,7 @@ final class BucketRestore implements RestoreTarget {
             if (!page.hasNonNull("next")) {
                 return true;
             }
-            after = "&after=" + KeyParameters.percentEncode(page.path("next").asText());
+            after = "&after=" + KeyParameters.percentEncode(page.path("next").asString());
         }
     }
 

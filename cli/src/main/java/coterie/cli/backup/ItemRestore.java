@@ -1,7 +1,5 @@
 package coterie.cli.backup;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.transfer.TableRequests;
@@ -9,6 +7,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Adds single items to a table that has others, and counts those that are left out. Thread-safe.
@@ -36,7 +36,7 @@ final class ItemRestore {
                 requests.definition()
                         .description()
                         .path("KeySchema")
-                        .findValuesAsText("AttributeName");
+                        .findValuesAsString("AttributeName");
         ObjectNode get = requests.request().put("ConsistentRead", true);
         keyNames.forEach(name -> get.withObjectProperty("Key").set(name, item.get(name)));
         JsonNode stored = client.call("GetItem", get).path("Item");
@@ -66,7 +66,7 @@ final class ItemRestore {
         if (timeToLiveAttribute != null) {
             double ageMillis =
                     System.currentTimeMillis()
-                            - 1_000 * item.path(timeToLiveAttribute).path("N").asDouble();
+                            - 1_000 * item.path(timeToLiveAttribute).path("N").asDouble(0);
             if (ageMillis >= 0 && ageMillis <= MAX_EXPIRY_AGE.toMillis()) {
                 expired.incrementAndGet();
             }

@@ -1,6 +1,5 @@
 package coterie.cli.backup;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ProblemException;
 import coterie.cli.backup.store.BackupManifest;
@@ -8,6 +7,7 @@ import coterie.cluster.metadata.Credential;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
 /** Restores access tokens and raises fencing tokens before any data arrives. */
 record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
@@ -92,7 +92,7 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
                 "the backup has %s, which only --tokens restores"
                         .formatted(RestoreSelection.count(tokens().size(), "access token"));
         // Even an older backup without tokens may come from a cluster that had a root token.
-        if (cluster.api().caller().path("name").asText().equals(Credential.ANONYMOUS)) {
+        if (cluster.api().caller().path("name").asString().equals(Credential.ANONYMOUS)) {
             warn(
                     "the restored data can be read and changed without an access token; "
                             + (tokens().isEmpty() ? "see 'coterie token create --help'" : missing));

@@ -23,7 +23,7 @@ final class SavedProgress {
             case DurableFile.Absent _ -> {}
             case DurableFile.Intact saved ->
                     Json.parseObject(saved.bytes())
-                            .forEachEntry((key, value) -> values.put(key, value.asText()));
+                            .forEachEntry((key, value) -> values.put(key, value.asString()));
             case DurableFile.Corrupt _ ->
                     throw new ProblemException(
                             "not-restored: the saved progress %s is corrupt; to start over, delete"

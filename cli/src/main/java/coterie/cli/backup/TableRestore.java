@@ -2,9 +2,6 @@ package coterie.cli.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.backup.store.BackupManifest;
@@ -19,6 +16,9 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Restores a table. Global indexes are added after the items, because an index would reject older
@@ -80,7 +80,7 @@ final class TableRestore implements RestoreTarget {
         client.api().requireRole(Grant.Role.ADMIN, List.of(entry.target()));
         JsonNode table =
                 client.api().hasStrongKeys() ? setup.describeIfExists() : MissingNode.getInstance();
-        if (table.path("TableStatus").asText().equals("DELETING")) {
+        if (table.path("TableStatus").asString().equals("DELETING")) {
             return List.of("it is still being deleted");
         }
         isResumed = hasSavedId(table);
@@ -98,13 +98,13 @@ final class TableRestore implements RestoreTarget {
     }
 
     private boolean hasSavedId(JsonNode table) {
-        return table.path("TableId").asText().equals(saved.get(TABLE_ID));
+        return table.path("TableId").asString().equals(saved.get(TABLE_ID));
     }
 
     private boolean isOwn(JsonNode table) {
         return hasSavedId(table)
                 || client.call("ListTagsOfResource", TableSetup.resource(table))
-                        .findValuesAsText("Value")
+                        .findValuesAsString("Value")
                         .contains(tagValue);
     }
 
@@ -135,7 +135,7 @@ final class TableRestore implements RestoreTarget {
             throw new ProblemException("not-restored: another client has just created the table");
         }
         if (!hasSavedId(table)) {
-            saved.reset(TABLE_ID, table.path("TableId").asText());
+            saved.reset(TABLE_ID, table.path("TableId").asString());
         }
     }
 

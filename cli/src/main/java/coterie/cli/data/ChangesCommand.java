@@ -1,6 +1,5 @@
 package coterie.cli.data;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.RequestException;
@@ -18,6 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
 
 @Command(
         name = "changes",
@@ -76,7 +76,7 @@ public final class ChangesCommand implements Subcommand {
         for (boolean retriesForever = false; true; retriesForever = follows) {
             byte[] body = fetchPage(api, target, wait, cursor, retriesForever);
             JsonNode page = ResponseJson.parse(body);
-            cursor = page.path("cursor").asText();
+            cursor = page.path("cursor").asString();
             boolean isCaughtUp = page.path("caughtUp").asBoolean();
             boolean isLastPage = isCaughtUp && !follows;
             try (StandardOutput console = new StandardOutput()) {

@@ -1,6 +1,5 @@
 package coterie.cli.data;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.RequestException;
 import coterie.cli.options.ClientOptions;
@@ -12,6 +11,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
 
 /** The options of a write of strong keys that has an id, which makes it safe to resend. */
 final class RepeatableWrite {

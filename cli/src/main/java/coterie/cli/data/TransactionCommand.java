@@ -1,6 +1,5 @@
 package coterie.cli.data;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -10,6 +9,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
 
 @Command(
         name = "transaction",
@@ -37,7 +37,7 @@ public final class TransactionCommand implements Subcommand {
         ApiClient api = client.client(RepeatableWrite.MAX_ATTEMPTS);
         byte[] body = RequestFile.read(file, TransactionRequest.MAX_DOCUMENT_BYTES, bytes -> bytes);
         JsonNode result = write.send(api, "PUT", target, Map.of(), body);
-        System.out.println(result.path("version").asText());
+        System.out.println(result.path("version").asString());
         result.path("keys").forEach(System.out::println);
         return 0;
     }

@@ -2,9 +2,6 @@ package coterie.cli.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.util.RawValue;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
@@ -20,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.util.RawValue;
 
 @Command(
         name = "update",
@@ -145,8 +145,7 @@ public final class UpdateCommand implements Subcommand {
 
     private void increment(ObjectNode amounts, String field, String amount) {
         try {
-            amounts.put(
-                    field, Math.addExact(amounts.path(field).longValue(), Long.parseLong(amount)));
+            amounts.put(field, Math.addExact(amounts.path(field).asLong(), Long.parseLong(amount)));
         } catch (NumberFormatException | ArithmeticException e) {
             throw new UsageException(
                     "--increment '"

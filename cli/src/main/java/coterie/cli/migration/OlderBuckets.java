@@ -1,8 +1,7 @@
 package coterie.cli.migration;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
+import tools.jackson.databind.JsonNode;
 
 /** Converts the bucket properties in backups and exports from before cluster version 0.10. */
 public final class OlderBuckets {
@@ -17,10 +16,10 @@ public final class OlderBuckets {
     public static JsonNode convert(JsonNode properties, boolean isStrictByDefault) {
         boolean becomesStrict =
                 !isStrictByDefault
-                        && properties.path("quorum").asText().equals("sloppy")
+                        && properties.path("quorum").asString().equals("sloppy")
                         && ApiClient.quorumsOverlap(properties);
         return becomesStrict
-                ? properties.<ObjectNode>deepCopy().put("quorum", "strict")
+                ? properties.asObject().deepCopy().put("quorum", "strict")
                 : properties;
     }
 }

@@ -1,14 +1,14 @@
 package coterie.cli.migration;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.BooleanNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cluster.bucket.BucketProperties;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.BooleanNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Adds the fields that the {@code backup.json} of an earlier release lacks. */
 public final class OlderManifests {
@@ -43,7 +43,7 @@ public final class OlderManifests {
      */
     private static void addQuorumGap(JsonNode manifest, ArrayNode gaps) {
         List<String> missing =
-                manifest.path("missingMembers").valueStream().map(JsonNode::asText).toList();
+                manifest.path("missingMembers").valueStream().map(JsonNode::asString).toList();
         Map<String, JsonNode> buckets = new LinkedHashMap<>();
         manifest.path("buckets").forEachEntry(buckets::put);
         buckets.put("all without properties", gaps.objectNode());

@@ -1,6 +1,5 @@
 package coterie.cli.monitor;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.document.ClusterDocument.Member;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Shortens the reasons for a large cluster's health. A zone or region that is down comes first, and
@@ -32,7 +32,7 @@ final class HealthSummary {
         List<String> reasons =
                 safety.path("reasons")
                         .valueStream()
-                        .map(reason -> reason.path("text").asText())
+                        .map(reason -> reason.path("text").asString())
                         .collect(Collectors.toCollection(ArrayList::new));
         if (members.size() <= MAX_DETAILED_MEMBERS) {
             return reasons;

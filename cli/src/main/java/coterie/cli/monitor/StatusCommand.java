@@ -1,8 +1,5 @@
 package coterie.cli.monitor;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.advice.AvailabilityForecast;
 import coterie.cli.api.AdminDocuments;
 import coterie.cli.api.ProblemException;
@@ -30,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 @Command(
         name = "status",
@@ -137,7 +137,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             return client().getJson(OutageOptions.PATH)
                     .path("warnings")
                     .valueStream()
-                    .map(JsonNode::asText)
+                    .map(JsonNode::asString)
                     .toList();
         } catch (RequestException e) {
             return List.of("unknown: " + e.getMessage());
@@ -156,7 +156,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 }
                 assessment = unknownSafety(e);
             }
-            boolean isSafe = assessment.path("verdict").asText().equals("safe");
+            boolean isSafe = assessment.path("verdict").asString().equals("safe");
             if (isSafe || !timeout.minusNanos(System.nanoTime() - startNanos).isPositive()) {
                 return isSafe;
             }
@@ -308,13 +308,13 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     /** Prints the overall health with each cause and its remedy. */
     private static void printHealth(JsonNode safety, List<Member> members, StandardOutput console) {
-        console.line("health: " + safety.path("verdict").asText());
+        console.line("health: " + safety.path("verdict").asString());
         HealthSummary.reasons(safety, members).forEach(reason -> console.line("  " + reason));
     }
 
     private static List<String> regionLines(JsonNode regions) {
         return new TextTable<>(regions.valueStream().toList())
-                .column("REGION", region -> region.path("name").asText())
+                .column("REGION", region -> region.path("name").asString())
                 .column(
                         "REACHABLE",
                         region -> region.path("reachable") + " of " + region.path("members"))
@@ -400,8 +400,8 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         return safety.path("nodes")
                 .valueStream()
                 .filter(node ->
-                        Set.of("timeout", "unreachable").contains(node.path("state").asText()))
-                .map(node -> node.path("id").asText())
+                        Set.of("timeout", "unreachable").contains(node.path("state").asString()))
+                .map(node -> node.path("id").asString())
                 .collect(Collectors.toSet());
     }
 }

@@ -2,7 +2,6 @@ package coterie.cli.monitor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
@@ -34,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.node.ObjectNode;
 
 @Command(
         name = "verify",
@@ -124,7 +124,7 @@ public final class VerifyCommand implements Subcommand {
         }
         List<StrictQuorums> settings = recordedQuorums();
         ApiClient api = client.client();
-        if (!api.bucketProperties(bucket).path("conflict").asText().equals("siblings")) {
+        if (!api.bucketProperties(bucket).path("conflict").asString().equals("siblings")) {
             throw new ProblemException(
                     "not-verified: "
                             + bucket

@@ -1,6 +1,5 @@
 package coterie.cli.node;
 
-import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.cli.command.Subcommand;
 import coterie.cli.output.TextTable;
 import coterie.config.Setting;
@@ -10,6 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import tools.jackson.databind.node.StringNode;
 
 @Command(
         name = "config",
@@ -69,7 +69,7 @@ public final class ConfigCommand {
         private static String line(Setting setting, @Nullable String text) {
             return text == null
                     ? "# " + setting.key() + ":"
-                    : setting.key() + ": " + TextNode.valueOf(text);
+                    : setting.key() + ": " + StringNode.valueOf(text);
         }
     }
 }

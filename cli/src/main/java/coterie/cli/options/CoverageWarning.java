@@ -1,9 +1,9 @@
 package coterie.cli.options;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import tools.jackson.databind.JsonNode;
 
 /** Warns once that a command for many keys has continued without some replicas or regions. */
 public final class CoverageWarning {
@@ -35,9 +35,9 @@ public final class CoverageWarning {
 
     /** Warns of what this page of a listing, a range read or a delete has missed. */
     public void check(JsonNode page) {
-        page.path("missingRegions").forEach(region -> addMissingRegion(region.asText()));
+        page.path("missingRegions").forEach(region -> addMissingRegion(region.asString()));
         List<String> missing =
-                page.path("missingReplicas").valueStream().map(JsonNode::asText).toList();
+                page.path("missingReplicas").valueStream().map(JsonNode::asString).toList();
         if (!missing.isEmpty()) {
             print(
                     "writes that are stored only on "

@@ -2,11 +2,6 @@ package coterie.cli.options;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
@@ -14,7 +9,6 @@ import coterie.cli.output.StandardOutput;
 import coterie.client.BlockingCoterie;
 import coterie.http.keys.body.EmbeddedValue;
 import coterie.http.protocol.Json;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +18,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The arguments that select a bucket and a key prefix, and the paged listing of the matching keys.
@@ -115,14 +114,14 @@ public final class KeyPages {
                 throw ProblemException.badResponse("the response is not a list of keys", null);
             }
             List<String> keys = new ArrayList<>();
-            document.path("keys").forEach(key -> keys.add(key.asText()));
+            document.path("keys").forEach(key -> keys.add(key.asString()));
             warning.check(document);
             isPartial |= document.path("partial").asBoolean();
             mayLackKeys |= document.path("partial").asBoolean() && document.has("missingReplicas");
             // The nodes list the next page while the caller works on this one.
             page =
                     document.hasNonNull("next")
-                            ? requestPage(client, space, headers, document.get("next").asText())
+                            ? requestPage(client, space, headers, document.get("next").asString())
                             : null;
             onPage.accept(keys);
         }
@@ -150,17 +149,15 @@ public final class KeyPages {
     }
 
     /** Warns if the page of a range read names missing replicas or regions. It skips the values. */
-    public void checkCoverage(byte[] page) throws IOException {
+    public void checkCoverage(byte[] page) {
         ObjectNode coverage = JsonNodeFactory.instance.objectNode();
-        try (JsonParser parser = Json.FACTORY.createParser(page)) {
+        try (JsonParser parser = Json.parser(page)) {
             parser.nextToken();
-            for (String name = parser.nextFieldName();
-                    name != null;
-                    name = parser.nextFieldName()) {
+            for (String name = parser.nextName(); name != null; name = parser.nextName()) {
                 parser.nextToken();
                 if (name.equals("missingReplicas") || name.equals("missingRegions")) {
                     while (parser.nextToken() == JsonToken.VALUE_STRING) {
-                        coverage.withArrayProperty(name).add(parser.getText());
+                        coverage.withArrayProperty(name).add(parser.getString());
                     }
                 }
                 parser.skipChildren();
@@ -175,19 +172,18 @@ public final class KeyPages {
      *
      * @return the page's {@code next}, or null
      */
-    public static @Nullable String printEntries(byte[] page, StandardOutput console)
-            throws IOException {
+    public static @Nullable String printEntries(byte[] page, StandardOutput console) {
         String next = null;
-        try (JsonParser parser = Json.FACTORY.createParser(page)) {
+        try (JsonParser parser = Json.parser(page)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
-                        && parser.getParsingContext().getParent().inArray()) {
+                        && parser.streamReadContext().getParent().inArray()) {
                     // Replacing line breaks is safe,
                     // because JSON allows unescaped ones only between tokens.
                     String entry = new String(EmbeddedValue.readJson(parser, page, false), UTF_8);
                     console.line(entry.replace('\n', ' ').replace('\r', ' '));
                 } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {
-                    next = parser.getText();
+                    next = parser.getString();
                 }
             }
         }

@@ -2,9 +2,9 @@ package coterie.cli.options;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
 /** Sets the properties of buckets. The cluster itself clears the earlier n of an empty bucket. */
 public record PropertyRequests(ApiClient api, Map<String, String> headers) {

@@ -1,8 +1,5 @@
 package coterie.cli.records;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
@@ -12,7 +9,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -20,6 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Sends the batches of an import or an export. Batches are only a fast path: the caller resends
@@ -78,24 +78,22 @@ public final class BatchClient {
             @Nullable String context,
             ExportLine.@Nullable ImportValue value) {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
-        try (JsonGenerator json = ExportLine.FACTORY.createGenerator(line)) {
+        try (JsonGenerator json = ExportLine.generator(line)) {
             json.writeStartObject();
-            json.writeStringField("op", op);
-            json.writeStringField("bucket", bucket);
-            json.writeStringField("key", key);
+            json.writeStringProperty("op", op);
+            json.writeStringProperty("bucket", bucket);
+            json.writeStringProperty("key", key);
             if (context != null) {
-                json.writeStringField("context", context);
+                json.writeStringProperty("context", context);
             }
             if (value != null && value.bytes() != null) {
-                json.writeStringField("contentType", value.contentType());
+                json.writeStringProperty("contentType", value.contentType());
                 if (!value.expiry().isEmpty()) {
-                    json.writeStringField(value.expires() ? "expiresAt" : "ttl", value.expiry());
+                    json.writeStringProperty(value.expires() ? "expiresAt" : "ttl", value.expiry());
                 }
-                json.writeBinaryField("base64", value.bytes());
+                json.writeBinaryProperty("base64", value.bytes());
             }
             json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
         line.write('\n');
         return line.toByteArray();
@@ -152,18 +150,16 @@ public final class BatchClient {
     }
 
     public static Result parse(byte[] line) throws IOException {
-        try (JsonParser parser = ExportLine.FACTORY.createParser(line)) {
+        try (JsonParser parser = ExportLine.parser(line)) {
             if (parser.nextToken() != JsonToken.START_OBJECT
-                    || !"status".equals(parser.nextFieldName())) {
+                    || !"status".equals(parser.nextName())) {
                 throw new IOException("a result does not begin with its status");
             }
             int status = parser.nextIntValue(0);
             boolean isPartial = false;
-            for (String name = parser.nextFieldName();
-                    name != null;
-                    name = parser.nextFieldName()) {
+            for (String name = parser.nextName(); name != null; name = parser.nextName()) {
                 if (name.equals("context")) {
-                    return new Result(status, parser.nextTextValue(), isPartial, line);
+                    return new Result(status, parser.nextStringValue(), isPartial, line);
                 }
                 // A node writes this field before the context.
                 isPartial |= name.equals("partialRead");
@@ -171,6 +167,8 @@ public final class BatchClient {
                 parser.skipChildren();
             }
             return new Result(status, null, isPartial, line);
+        } catch (JacksonException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 

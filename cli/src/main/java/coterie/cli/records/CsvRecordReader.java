@@ -1,6 +1,5 @@
 package coterie.cli.records;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.cli.api.ProblemException;
 import coterie.text.InvisibleCharacters;
 import java.io.ByteArrayOutputStream;
@@ -14,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Reads the rows of a CSV file (RFC 4180) as JSON objects, with one string field for each column in
@@ -334,9 +334,9 @@ final class CsvRecordReader implements RecordReader {
         return cells == null ? null : new InputRecord(line, toJsonObject(cells));
     }
 
-    private byte[] toJsonObject(List<String> cells) throws IOException {
+    private byte[] toJsonObject(List<String> cells) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = ExportLine.FACTORY.createGenerator(bytes)) {
+        try (JsonGenerator json = ExportLine.generator(bytes)) {
             json.writeStartObject();
             for (int i = 0; i < cells.size(); i++) {
                 writeCell(i, cells.get(i), json);
@@ -350,14 +350,14 @@ final class CsvRecordReader implements RecordReader {
      * The first unnamed column becomes the field "". Further ones, which spreadsheets often add,
      * must be blank.
      */
-    private void writeCell(int index, String cell, JsonGenerator json) throws IOException {
+    private void writeCell(int index, String cell, JsonGenerator json) {
         String column = index < columns.size() ? columns.get(index) : "";
         boolean isNamed = !column.isEmpty() || columns.indexOf("") == index;
         if (!isNamed && !cell.isBlank()) {
             throw badLine("has '" + cell + "' in column " + (index + 1) + ", which has no name");
         }
         if (!column.isEmpty() || !cell.isBlank()) {
-            json.writeStringField(column, isFromCqlsh ? unescape(cell) : cell);
+            json.writeStringProperty(column, isFromCqlsh ? unescape(cell) : cell);
         }
     }
 

@@ -1,16 +1,12 @@
 package coterie.cli.records;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import coterie.cli.api.ProblemException;
 import coterie.http.keys.body.EmbeddedValue;
 import coterie.http.keys.body.ObjectDocument;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -21,6 +17,14 @@ import java.util.Base64;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Converts object documents (the API's JSON form of a key and its siblings) to single lines, and
@@ -33,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class ExportLine {
 
     /** Lifts Jackson's default limits, so that any stored value can be parsed. */
-    public static final JsonFactory FACTORY =
+    private static final JsonFactory FACTORY =
             JsonFactory.builder()
                     .streamReadConstraints(
                             StreamReadConstraints.builder()
@@ -42,7 +46,6 @@ public final class ExportLine {
                                     .maxNameLength(Integer.MAX_VALUE)
                                     .maxNestingDepth(Integer.MAX_VALUE)
                                     .build())
-                    .enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
                     .build();
 
     private static final byte[] JSON_FIELD_PREFIX = "\"json\":".getBytes(StandardCharsets.US_ASCII);
@@ -51,6 +54,18 @@ public final class ExportLine {
     private static final int MAX_PATH_DEPTH = 100;
 
     private ExportLine() {}
+
+    public static JsonParser parser(byte[] json) {
+        return FACTORY.createParser(ObjectReadContext.empty(), json);
+    }
+
+    static JsonParser parser(InputStream json) {
+        return FACTORY.createParser(ObjectReadContext.empty(), json);
+    }
+
+    static JsonGenerator generator(OutputStream out) {
+        return FACTORY.createGenerator(ObjectWriteContext.empty(), out);
+    }
 
     /**
      * A sibling to import. Its bytes are null for a tombstone.
@@ -113,17 +128,17 @@ public final class ExportLine {
 
     /** Returns the percent-encoded key of an object document. */
     public static String keyOf(byte[] document) {
-        try (JsonParser parser = FACTORY.createParser(document)) {
+        try (JsonParser parser = parser(document)) {
             parser.nextToken();
-            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
                 parser.nextToken();
                 if (parser.currentName().equals("key")) {
-                    return parser.getText();
+                    return parser.getString();
                 }
                 parser.skipChildren();
             }
             throw ProblemException.badResponse("the response is not an object document", null);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw ProblemException.badResponse("the response is not an object document", e);
         }
     }
@@ -132,9 +147,9 @@ public final class ExportLine {
     public static byte[] fromDocument(byte[] document) {
         ByteArrayOutputStream line = new ByteArrayOutputStream(document.length);
         int copied = 0;
-        try (JsonParser parser = FACTORY.createParser(document)) {
+        try (JsonParser parser = parser(document)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
-                if (token == JsonToken.FIELD_NAME
+                if (token == JsonToken.PROPERTY_NAME
                         && depth(parser) == 3
                         && parser.currentName().equals("json")) {
                     int from = (int) parser.currentTokenLocation().getByteOffset();
@@ -153,7 +168,7 @@ public final class ExportLine {
                     }
                 }
             }
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw ProblemException.badResponse("the response is not an object document", e);
         }
         if (copied == 0) {
@@ -164,7 +179,7 @@ public final class ExportLine {
     }
 
     private static int depth(JsonParser parser) {
-        return parser.getParsingContext().getNestingDepth();
+        return parser.streamReadContext().getNestingDepth();
     }
 
     private static boolean isOneLine(byte[] value) {
@@ -189,15 +204,15 @@ public final class ExportLine {
         String key = null;
         List<ImportValue> siblings = null;
         boolean isStrong = false;
-        try (JsonParser parser = FACTORY.createParser(document)) {
+        try (JsonParser parser = parser(document)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IOException("this is not a JSON object");
             }
-            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
                 String name = parser.currentName();
                 JsonToken value = parser.nextToken();
                 if (name.equals("key") && value == JsonToken.VALUE_STRING) {
-                    key = parser.getText();
+                    key = parser.getString();
                 } else if (name.equals("version") && value == JsonToken.VALUE_STRING) {
                     isStrong = true;
                 } else if (name.equals("siblings") && value == JsonToken.START_ARRAY) {
@@ -209,6 +224,8 @@ public final class ExportLine {
             if (parser.nextToken() != null) {
                 throw new IOException("unexpected text follows the JSON object");
             }
+        } catch (JacksonException e) {
+            throw new IOException(e.getMessage(), e);
         }
         return siblings == null ? null : new Document(key, siblings, isStrong);
     }
@@ -234,16 +251,16 @@ public final class ExportLine {
         String text = null;
         boolean deleted = false;
         boolean isPlain = false;
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
             String name = parser.currentName();
             JsonToken value = parser.nextToken();
             switch (name) {
-                case "contentType" -> contentType = parser.getText();
-                case "writtenAt" -> writtenAt = parser.getText();
-                case "expiresAt" -> expiry = parser.getText();
+                case "contentType" -> contentType = parser.getString();
+                case "writtenAt" -> writtenAt = parser.getString();
+                case "expiresAt" -> expiry = parser.getString();
                 case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
                 case "plain" -> isPlain = value == JsonToken.VALUE_TRUE;
-                case "text" -> text = parser.getText();
+                case "text" -> text = parser.getString();
                 case "base64" -> bytes = base64(parser);
                 case "json" -> bytes = EmbeddedValue.readJson(parser, document, keepsWhitespace);
                 default -> parser.skipChildren();
@@ -261,7 +278,7 @@ public final class ExportLine {
     private static byte[] base64(JsonParser parser) throws IOException {
         try {
             return parser.getBinaryValue();
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw new IOException("has a field base64 that is not valid Base64", e);
         }
     }
@@ -271,7 +288,7 @@ public final class ExportLine {
      *
      * @param path the field's name, or a dot-separated path to a nested field
      */
-    public static @Nullable String field(byte[] object, String path) throws IOException {
+    public static @Nullable String field(byte[] object, String path) {
         Field field = findField(object, path);
         return field != null
                         && field.token().isScalarValue()
@@ -284,21 +301,21 @@ public final class ExportLine {
     public record Field(JsonToken token, String text) {}
 
     /** Like {@link #field}, but returns null only if there is no such field. */
-    public static @Nullable Field findField(byte[] object, String path) throws IOException {
-        try (JsonParser parser = FACTORY.createParser(object)) {
+    public static @Nullable Field findField(byte[] object, String path) {
+        try (JsonParser parser = parser(object)) {
             parser.nextToken();
             return findField(parser, path);
         }
     }
 
-    private static @Nullable Field findField(JsonParser parser, String path) throws IOException {
+    private static @Nullable Field findField(JsonParser parser, String path) {
         Field directMatch = null;
         Field nestedMatch = null;
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
             String name = parser.currentName();
             JsonToken value = parser.nextToken();
             if (name.equals(path)) {
-                directMatch = new Field(value, parser.getText());
+                directMatch = new Field(value, parser.getString());
             } else if (value == JsonToken.START_OBJECT && path.startsWith(name + ".")) {
                 if (depth(parser) > MAX_PATH_DEPTH) {
                     throw new ProblemException(

@@ -1,9 +1,5 @@
 package coterie.cli.records;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.io.JsonEOFException;
 import coterie.cli.api.ProblemException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -16,6 +12,11 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.UnexpectedEndOfInputException;
 
 /**
  * Reads a sequence of JSON objects. Objects may share a line, span several lines, be separated by
@@ -139,10 +140,10 @@ public final class JsonRecordReader implements RecordReader {
 
     private boolean enterEnvelope(Envelope format) throws IOException {
         envelopeFields.clear();
-        try (JsonParser parser = ExportLine.FACTORY.createParser(text.peekStream())) {
+        try (JsonParser parser = ExportLine.parser(text.peekStream())) {
             parser.nextToken();
             return skipToRecords(parser, format, 0);
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw syntaxError(text.position(), e, 0);
         }
     }
@@ -152,7 +153,7 @@ public final class JsonRecordReader implements RecordReader {
         InputStream rest =
                 new SequenceInputStream(
                         new ByteArrayInputStream(ENVELOPE_START), text.peekStream());
-        try (JsonParser parser = ExportLine.FACTORY.createParser(rest)) {
+        try (JsonParser parser = ExportLine.parser(rest)) {
             parser.nextToken();
             parser.nextValue();
             parser.skipChildren();
@@ -160,7 +161,7 @@ public final class JsonRecordReader implements RecordReader {
                 text.skip((int) parser.currentLocation().getByteOffset() - ENVELOPE_START.length);
                 format.onEnd().accept(envelopeFields);
             }
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw syntaxError(text.position(), e, ENVELOPE_START.length);
         }
     }
@@ -172,7 +173,7 @@ public final class JsonRecordReader implements RecordReader {
      */
     private boolean skipToRecords(JsonParser parser, Envelope format, int prefixBytes)
             throws IOException {
-        for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+        for (String name = parser.nextName(); name != null; name = parser.nextName()) {
             JsonToken value = parser.nextToken();
             if (value == JsonToken.START_ARRAY && name.equals(format.field())) {
                 text.skip((int) parser.currentLocation().getByteOffset() - prefixBytes - 1);
@@ -190,20 +191,24 @@ public final class JsonRecordReader implements RecordReader {
 
     /** Returns the length in bytes of the object at the current position. */
     private int objectLength(LookaheadReader.TextPosition start) throws IOException {
-        try (JsonParser parser = ExportLine.FACTORY.createParser(text.peekStream())) {
+        try (JsonParser parser = ExportLine.parser(text.peekStream())) {
             parser.nextToken();
             parser.skipChildren();
             return (int) parser.currentLocation().getByteOffset();
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw syntaxError(start, e, 0);
         }
     }
 
     private ProblemException syntaxError(
-            LookaheadReader.TextPosition start, JsonProcessingException e, int prefixBytes) {
+            LookaheadReader.TextPosition start, JacksonException e, int prefixBytes)
+            throws IOException {
+        if (e instanceof JacksonIOException readFailure) {
+            throw readFailure.getCause();
+        }
         int offset = e.getLocation() == null ? 0 : (int) e.getLocation().getByteOffset();
         String reason =
-                e instanceof JsonEOFException
+                e instanceof UnexpectedEndOfInputException
                         ? "the file ends inside the object"
                         : reason(e.getOriginalMessage());
         return notJson(start, reason, text.position(offset - prefixBytes));

@@ -1,6 +1,5 @@
 package coterie.cli.recovery;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.admin.RingChangeCommand;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -9,6 +8,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
 
 @Command(
         name = "trust",

@@ -1,7 +1,5 @@
 package coterie.cli.transfer;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
@@ -22,6 +20,8 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Finds the buckets of a cluster. Each member knows only the buckets of its own keys. */
 final class ClusterBuckets {
@@ -114,7 +114,7 @@ final class ClusterBuckets {
         // The first response may lack a bucket that was created just before the export.
         Thread.sleep(REPORT_CACHE_WAIT);
         BucketsDocument list = api.get("/v1/buckets").as(BucketsDocument.class);
-        JsonMapper json = new JsonMapper();
+        JsonMapper json = JsonMapper.shared();
         JsonNode defaults = json.valueToTree(ExportDocuments.properties(BucketProperties.DEFAULT));
         for (BucketsDocument.Bucket bucket : list.buckets()) {
             parts.add(new BucketPart(bucket.name(), bucket.strong()));
@@ -136,8 +136,8 @@ final class ClusterBuckets {
      */
     private boolean isCompleteExceptForDownMembers() {
         for (JsonNode node : api.getJson("/v1/cluster/load").path("nodes")) {
-            if (!node.path("state").asText().equals("ok")
-                    && !unreachableMembers.contains(node.path("id").asText())) {
+            if (!node.path("state").asString().equals("ok")
+                    && !unreachableMembers.contains(node.path("id").asString())) {
                 return false;
             }
         }

@@ -1,9 +1,6 @@
 package coterie.cli.transfer;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
@@ -24,6 +21,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The index of a cluster's export directory, including the progress of the export.
@@ -53,7 +53,7 @@ public record ExportIndex(
     static final String TABLES = "tables";
 
     static final String FILE_NAME = "export.json";
-    private static final ObjectReader READER = new JsonMapper().readerFor(ExportIndex.class);
+    private static final JsonMapper JSON = JsonMapper.builderWithJackson2Defaults().build();
 
     /** Keeps the name of a file within the limit of common file systems. */
     private static final int MAX_STEM_LENGTH = 255 - ".jsonl".length();
@@ -114,11 +114,11 @@ public record ExportIndex(
 
     static ExportIndex read(byte[] json, Path index) {
         try {
-            ExportIndex export = READER.readValue(json);
+            ExportIndex export = JSON.readValue(json, ExportIndex.class);
             if (export != null && export.isIntact()) {
                 return export;
             }
-        } catch (IOException _) {
+        } catch (JacksonException _) {
             // Reported below, like valid JSON that is not a valid index.
         }
         throw new ProblemException(
@@ -257,8 +257,7 @@ public record ExportIndex(
                         completeLengths,
                         lastKey,
                         length);
-        DurableFile.replace(
-                directory, FILE_NAME, ByteBuffer.wrap(new JsonMapper().writeValueAsBytes(next)));
+        DurableFile.replace(directory, FILE_NAME, ByteBuffer.wrap(JSON.writeValueAsBytes(next)));
         return next;
     }
 

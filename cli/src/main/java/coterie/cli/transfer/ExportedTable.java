@@ -1,6 +1,5 @@
 package coterie.cli.transfer;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
@@ -10,6 +9,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import tools.jackson.databind.JsonNode;
 
 /** Imports one table of an export. Like a bucket, an existing table keeps its other items. */
 final class ExportedTable {

@@ -2,13 +2,13 @@ package coterie.cli.transfer;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
 import coterie.dynamodb.table.Table;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * All of a DynamoDB table but its items. The component names are fields of exports and backups.
@@ -40,19 +40,19 @@ public record TableDefinition(
         ObjectNode tags = DynamoClient.object();
         client.call("ListTagsOfResource", TableSetup.resource(description))
                 .path("Tags")
-                .forEach(tag -> tags.set(tag.path("Key").asText(), tag.path("Value")));
+                .forEach(tag -> tags.set(tag.path("Key").asString(), tag.path("Value")));
         SortedMap<String, JsonNode> options = new TreeMap<>();
         description.optional(ENCRYPTION).ifPresent(option -> options.put(ENCRYPTION, option));
         JsonNode recovery = client.call("DescribeContinuousBackups", request).findPath(RECOVERY);
-        if (recovery.path("PointInTimeRecoveryStatus").asText().equals("ENABLED")) {
+        if (recovery.path("PointInTimeRecoveryStatus").asString().equals("ENABLED")) {
             options.put(RECOVERY, recovery);
         }
         return new TableDefinition(
-                description, timeToLive.path("AttributeName").textValue(), tags, options);
+                description, timeToLive.path("AttributeName").stringValue(null), tags, options);
     }
 
     /** Differs from that of an earlier table of the same name. */
     String id() {
-        return description.path("TableId").asText();
+        return description.path("TableId").asString();
     }
 }

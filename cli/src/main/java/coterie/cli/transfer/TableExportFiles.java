@@ -1,9 +1,5 @@
 package coterie.cli.transfer;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.MappingIterator;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitOption;
@@ -15,6 +11,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.MappingIterator;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Finds the data files in a local copy of a DynamoDB export, and checks that it is complete. */
 final class TableExportFiles {
@@ -75,7 +75,7 @@ final class TableExportFiles {
     private static List<ItemFile> listedIn(Path manifest) throws IOException {
         List<ItemFile> files = new ArrayList<>();
         for (JsonNode entry : entries(manifest)) {
-            String key = entry.path("dataFileS3Key").asText();
+            String key = entry.path("dataFileS3Key").asString("");
             Path file =
                     manifest.resolveSibling("data")
                             .resolve(key.substring(key.lastIndexOf('/') + 1));
@@ -135,15 +135,17 @@ final class TableExportFiles {
 
     private static OptionalLong itemCount(JsonNode entry) {
         return entry.has("itemCount")
-                ? OptionalLong.of(entry.path("itemCount").asLong())
+                ? OptionalLong.of(entry.path("itemCount").asLong(0))
                 : OptionalLong.empty();
     }
 
     private static List<JsonNode> entries(Path manifest) throws IOException {
         try (MappingIterator<JsonNode> entries =
-                new JsonMapper().readerFor(JsonNode.class).readValues(manifest.toFile())) {
+                JsonMapper.shared()
+                        .readerFor(JsonNode.class)
+                        .readValues(Files.readAllBytes(manifest))) {
             return entries.readAll();
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw new IOException(manifest + " is corrupt; download it again", e);
         }
     }

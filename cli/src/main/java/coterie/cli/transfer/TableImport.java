@@ -2,8 +2,6 @@ package coterie.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
@@ -31,6 +29,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
 
 /** Writes the items of a DynamoDB export or scan to a table, in concurrent batches. */
 public final class TableImport implements AutoCloseable {
@@ -238,7 +239,7 @@ public final class TableImport implements AutoCloseable {
         JsonNode json;
         try {
             json = ResponseJson.MAPPER.readTree(line.json());
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw new ProblemException("bad-line: " + Json.reason(e), e);
         }
         if (json.size() != 1 || !json.has("Item")) {

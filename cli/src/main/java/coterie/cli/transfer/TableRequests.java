@@ -3,14 +3,14 @@ package coterie.cli.transfer;
 import static coterie.cli.transfer.TableDefinition.ENCRYPTION;
 import static coterie.cli.transfer.TableDefinition.RECOVERY;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Builds the DynamoDB requests that recreate a table of a backup or an export under a name. */
 public record TableRequests(String name, TableDefinition definition) {
@@ -88,7 +88,7 @@ public record TableRequests(String name, TableDefinition definition) {
     }
 
     private String billingMode() {
-        return description().at("/BillingModeSummary/BillingMode").asText("PROVISIONED");
+        return description().at("/BillingModeSummary/BillingMode").asString("PROVISIONED");
     }
 
     private static ObjectNode schemaOf(JsonNode index) {
@@ -105,7 +105,7 @@ public record TableRequests(String name, TableDefinition definition) {
 
     /** A request must not define an attribute that none of its keys uses. */
     private ArrayNode attributesUsedBy(JsonNode request) {
-        List<String> used = request.findValuesAsText("AttributeName");
+        List<String> used = request.findValuesAsString("AttributeName");
         return DynamoClient.object()
                 .arrayNode()
                 .addAll(
@@ -113,7 +113,7 @@ public record TableRequests(String name, TableDefinition definition) {
                                 .path(ATTRIBUTES)
                                 .valueStream()
                                 .filter(attribute ->
-                                        used.contains(attribute.path("AttributeName").asText()))
+                                        used.contains(attribute.path("AttributeName").asString()))
                                 .toList());
     }
 

@@ -1,12 +1,12 @@
 package coterie.cli.transfer;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Gives a table the settings of a {@link TableDefinition}. Each step can be repeated. */
 public record TableSetup(DynamoClient client, TableRequests requests) {
@@ -39,10 +39,10 @@ public record TableSetup(DynamoClient client, TableRequests requests) {
         // This comes first, so that the backfill of the indexes also sets the expiry times.
         enableTimeToLive();
         List<String> existing =
-                table.path(TableRequests.GLOBAL_INDEXES).findValuesAsText("IndexName");
+                table.path(TableRequests.GLOBAL_INDEXES).findValuesAsString("IndexName");
         for (JsonNode index : definition.description().path(TableRequests.GLOBAL_INDEXES)) {
-            if (!existing.contains(index.path("IndexName").asText())
-                    && !index.path("IndexStatus").asText().equals("DELETING")) {
+            if (!existing.contains(index.path("IndexName").asString())
+                    && !index.path("IndexStatus").asString().equals("DELETING")) {
                 client.call("UpdateTable", requests.addIndex(index));
             }
         }
@@ -70,7 +70,7 @@ public record TableSetup(DynamoClient client, TableRequests requests) {
     public @Nullable String currentTimeToLiveAttribute() {
         return client.call("DescribeTimeToLive", requests.request())
                 .findPath("AttributeName")
-                .textValue();
+                .stringValue(null);
     }
 
     void enableTimeToLive() {
@@ -106,6 +106,6 @@ public record TableSetup(DynamoClient client, TableRequests requests) {
     }
 
     public boolean isReady() {
-        return describe().findValuesAsText("IndexStatus").stream().allMatch("ACTIVE"::equals);
+        return describe().findValuesAsString("IndexStatus").stream().allMatch("ACTIVE"::equals);
     }
 }

@@ -2,7 +2,6 @@ package coterie.cli.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cluster.transport.TestCertificateAuthority;
@@ -28,6 +27,7 @@ import software.amazon.awssdk.http.ContentStreamProvider;
 import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests requests that the AWS SDK has signed, sent over TLS and HTTP/2. They describe a table that
@@ -106,7 +106,7 @@ class AccessKeysTest {
                         .build();
         AwsBasicCredentials identity =
                 AwsBasicCredentials.create(
-                        key.path("accessKeyId").asText(), key.path("secretAccessKey").asText());
+                        key.path("accessKeyId").asString(), key.path("secretAccessKey").asString());
         AwsV4HttpSigner.create()
                 .sign(r ->
                         r.identity(identity)
@@ -124,7 +124,7 @@ class AccessKeysTest {
     }
 
     private static String sendAndGetErrorType(HttpRequest.Builder request) throws Exception {
-        return send(request).path("__type").asText().replaceFirst(".*#", "");
+        return send(request).path("__type").asString().replaceFirst(".*#", "");
     }
 
     @Test

@@ -70,7 +70,7 @@ class TokenCommandTest {
         Path data = directory.resolve("data");
         try (EmbeddedCluster cluster = new EmbeddedCluster(data, 3, new SettingSources())) {
             cluster.awaitClusterId();
-            String leader = cluster.api(0).getJson("/v1/cluster").path("leader").asText();
+            String leader = cluster.api(0).getJson("/v1/cluster").path("leader").asString();
             int full = (Integer.parseInt(leader.substring(1)) - (isLeader ? 1 : 0)) % 3;
             int other = (full + 1) % 3;
             String admin =

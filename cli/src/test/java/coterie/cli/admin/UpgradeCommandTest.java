@@ -131,7 +131,7 @@ class UpgradeCommandTest {
 
     private static Stream<String> quorums(ApiClient api) {
         return Stream.of("unset", "carts", "fast")
-                .map(bucket -> api.bucketProperties(bucket).path("quorum").asText());
+                .map(bucket -> api.bucketProperties(bucket).path("quorum").asString());
     }
 
     @Test

@@ -2,7 +2,6 @@ package coterie.cli.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.backup.store.BackupManifest;
 import coterie.cli.backup.store.BackupManifest.Kind;
@@ -22,6 +21,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
+import tools.jackson.databind.JsonNode;
 
 /** Writes a backup with any lines, including those that no cluster would produce. */
 public final class HandMadeBackup {

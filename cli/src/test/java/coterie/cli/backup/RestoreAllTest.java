@@ -14,8 +14,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.InterruptingProxy;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
@@ -49,6 +47,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** {@code restore-all} into a running cluster. */
 @Tag("ci")
@@ -403,7 +403,7 @@ class RestoreAllTest {
             JsonNode table = call("DescribeTable", name).path("Table");
             assertThat(table.path("DeletionProtectionEnabled").asBoolean()).isTrue();
             JsonNode resource = DynamoClient.object().set("ResourceArn", table.path("TableArn"));
-            assertThat(dynamo.call("ListTagsOfResource", resource).findValuesAsText("Key"))
+            assertThat(dynamo.call("ListTagsOfResource", resource).findValuesAsString("Key"))
                     .containsExactly("a");
         }
     }

@@ -3,7 +3,6 @@ package coterie.cli.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.KeySpacePath;
@@ -28,6 +27,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Whatever a cluster has acknowledged survives a backup or an export, even into lower limits. */
 class RoundTripTest {
@@ -198,7 +198,7 @@ class RoundTripTest {
         for (String bucket : RandomContents.BUCKETS) {
             for (JsonNode key : api.getJson("/v1/kv/" + bucket).path("keys")) {
                 String path =
-                        KeySpacePath.ORDINARY.path(bucket, PercentEncoding.decode(key.asText()));
+                        KeySpacePath.ORDINARY.path(bucket, PercentEncoding.decode(key.asString()));
                 String document =
                         text(
                                 api.request(

@@ -3,8 +3,6 @@ package coterie.cli.monitor;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import coterie.cli.testkit.CliResult;
 import coterie.cluster.api.Failure.ReplicaState;
@@ -36,6 +34,8 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Runs {@code status} on the real assessment of synthetic reports. */
 class LargeClusterStatusTest {
@@ -126,7 +126,7 @@ class LargeClusterStatusTest {
     void jsonKeepsEveryReason() throws IOException {
         JsonNode reasons = JSON.readTree(status("--json")).path("reasons");
 
-        assertThat(reasons.findValuesAsText("text"))
+        assertThat(reasons.findValuesAsString("text"))
                 .hasSize(6 + 12 * 6)
                 .isEqualTo(
                         assessment().reasons().stream()

@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
@@ -38,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 /** Tests request explanations, traces, the audit log and the {@code top} command. */
 @Tag("ci")
@@ -63,12 +63,13 @@ class ObservabilityTest {
                 .path("steps")
                 .valueStream()
                 .map(step ->
-                        (step.path("step").asText() + " " + step.path("answer").asText()).strip())
+                        (step.path("step").asString() + " " + step.path("answer").asString())
+                                .strip())
                 .toList();
     }
 
     private static int nodeIndex(JsonNode id) {
-        return Integer.parseInt(id.asText().substring(1)) - 1;
+        return Integer.parseInt(id.asString().substring(1)) - 1;
     }
 
     @Test
@@ -259,11 +260,11 @@ class ObservabilityTest {
             assertThat(Files.readAllLines(audit))
                     .map(line -> ResponseJson.parse(line.getBytes(UTF_8)))
                     .map(line ->
-                            line.at("/mdc/caller").asText()
+                            line.at("/mdc/caller").asString()
                                     + " "
-                                    + line.at("/mdc/request").asText()
+                                    + line.at("/mdc/request").asString()
                                     + " "
-                                    + line.path("formattedMessage").asText())
+                                    + line.path("formattedMessage").asString())
                     .hasSize(4)
                     .endsWith("ann ticket-7 PUT /v1/buckets/b 200")
                     .anyMatch(line -> line.contains("ann [admin:*]"));
@@ -329,7 +330,7 @@ class ObservabilityTest {
     private static void awaitExplanationOfHint(
             EmbeddedCluster cluster, JsonNode list, Request put) {
         List<String> hinted =
-                List.of("hint", "store for " + list.at("/primaries/2").asText() + " ok");
+                List.of("hint", "store for " + list.at("/primaries/2").asString() + " ok");
         await(
                 "the explanation shows a hint",
                 () ->

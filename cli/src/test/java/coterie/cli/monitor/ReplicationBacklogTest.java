@@ -2,14 +2,14 @@ package coterie.cli.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.AdminDocuments;
 import coterie.cli.api.ResponseJson;
 import coterie.cluster.status.Losses;
 import coterie.document.NodeDocument;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 class ReplicationBacklogTest {
 

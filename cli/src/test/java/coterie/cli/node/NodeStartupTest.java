@@ -159,7 +159,7 @@ class NodeStartupTest {
                                         .required("members")
                                         .valueStream()
                                         .filter(member ->
-                                                member.path("state").asText().equals("active"))
+                                                member.path("state").asString().equals("active"))
                                         .count()
                                 == members);
         PartitionableCluster.await("the key is served", () -> api.get(KEY).status() == 200);

@@ -3,7 +3,6 @@ package coterie.cli.recovery;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.CliResult;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests {@code recover} on a cluster that loses three of its five voters. */
 @Tag("ci")
@@ -99,7 +99,7 @@ class RecoverTest {
         assertThat(client(2).request("GET", "/v1/kv/carts/k", Map.of("Coterie-R", "1"), null))
                 .extracting(ApiClient.ApiResponse::status)
                 .isEqualTo(200);
-        String clusterId = document(1, "/v1/cluster").get("cluster").asText();
+        String clusterId = document(1, "/v1/cluster").get("cluster").asString();
 
         assertThat(CliResult.run("recover", "--data", data(1)).err()).contains("is in use");
         cluster.kill(id(1));

@@ -64,7 +64,11 @@ public final class EmbeddedCluster implements AutoCloseable {
     public void awaitSafe() {
         PartitionableCluster.await(
                 "the cluster is safe",
-                () -> api(0).getJson("/v1/cluster/safety").path("verdict").asText().equals("safe"));
+                () ->
+                        api(0).getJson("/v1/cluster/safety")
+                                .path("verdict")
+                                .asString()
+                                .equals("safe"));
     }
 
     public LocalCluster localCluster() {

@@ -1,12 +1,12 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URL;
 import java.util.Collections;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 
 /** Tells the URLs of members from those of tunnels, proxies and load balancers. */
 final class AnnouncedAddresses {
@@ -22,7 +22,7 @@ final class AnnouncedAddresses {
     static boolean includeAny(JsonNode cluster, List<String> urls) {
         for (JsonNode member : cluster.path("members")) {
             boolean hasResponded = member.path("id").equals(cluster.path("self"));
-            String announced = "http://" + member.path("http").asText();
+            String announced = "http://" + member.path("http").asString();
             if (urls.stream().anyMatch(url -> isSameAddress(url, announced, hasResponded))) {
                 return true;
             }

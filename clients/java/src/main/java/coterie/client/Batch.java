@@ -2,7 +2,6 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.client.internal.AttemptTag;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -24,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Many requests for ordinary keys, sent together. A batch is not atomic: each request has its own
@@ -212,7 +212,7 @@ public final class Batch {
             entry.put("contentType", value.contentType()).put("base64", value.bytes());
             bucket.expiry().addTo(entry);
         }
-        boolean isRead = entry.path("op").asText().equals("get");
+        boolean isRead = entry.path("op").asString().equals("get");
         return append(bucket, key, isRead ? Kind.READ : Kind.OTHER_WRITE, value, entry);
     }
 

@@ -2,9 +2,6 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Batch.Item;
 import coterie.client.Batch.Kind;
 import coterie.client.Batch.Result;
@@ -25,6 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Sends requests of a {@link Batch} whose order is free as one or more HTTP requests, called parts,
@@ -326,7 +327,7 @@ final class BatchSender {
                 Result result = readResult(items.get(i), parser, response);
                 store(i, result, response.earlierAttemptMayHaveApplied());
             }
-        } catch (IOException e) {
+        } catch (IOException | JacksonException e) {
             return recordFailure(
                     part.subList(position, part.size()),
                     CoterieException.unreachable("the response is incomplete", e, true));
@@ -342,14 +343,14 @@ final class BatchSender {
         String partialRead = null;
         List<StoredValue> values = item.value() == null ? List.of() : List.of(item.value());
         parser.nextToken();
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
             String name = parser.currentName();
             parser.nextToken();
             switch (name) {
                 case "status" -> status = parser.getIntValue();
                 case "partial" -> isPartial = parser.getValueAsBoolean();
-                case "partialRead" -> partialRead = parser.getText();
-                case "context" -> context = parser.getText();
+                case "partialRead" -> partialRead = parser.getString();
+                case "context" -> context = parser.getString();
                 case "problem" -> problem = parser.readValueAsTree();
                 case "siblings" -> values = DocumentCodec.readSiblings(parser, response.body());
                 default -> parser.skipChildren();

@@ -1,9 +1,6 @@
 package coterie.client;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +9,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Sends the requests of change feeds and watches. */
 final class ChangeRequests {
@@ -65,7 +65,7 @@ final class ChangeRequests {
         try (JsonParser parser = DocumentCodec.JSON.createParser(body)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
-                        && parser.getParsingContext().getParent().inArray()) {
+                        && parser.streamReadContext().getParent().inArray()) {
                     DocumentCodec.Entry entry = DocumentCodec.readEntry(parser, body);
                     try {
                         events.add(decode.apply(entry));
@@ -74,13 +74,13 @@ final class ChangeRequests {
                     }
                 } else if (token == JsonToken.VALUE_STRING
                         && "cursor".equals(parser.currentName())) {
-                    cursor = parser.getText();
+                    cursor = parser.getString();
                 } else if (token.isBoolean() && "caughtUp".equals(parser.currentName())) {
                     caughtUp = parser.getBooleanValue();
                 }
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        } catch (IOException | JacksonException e) {
+            throw DocumentCodec.unchecked(e);
         }
         return new ChangePage<>(events, cursor, caughtUp);
     }

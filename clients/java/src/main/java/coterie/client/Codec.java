@@ -1,8 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -13,6 +10,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Converts the values of a type to and from their stored bytes. With the codecs of this class, a
@@ -112,8 +113,8 @@ public record Codec<T>(
     byte[] encode(T value) {
         try {
             return encoder.apply(Objects.requireNonNull(value, "the value is null"));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        } catch (IOException | JacksonException e) {
+            throw DocumentCodec.unchecked(e);
         }
     }
 
@@ -167,8 +168,9 @@ public record Codec<T>(
             return decoder instanceof JsonDecoder<T> json
                     ? json.decode(input, onLoss)
                     : decoder.apply(input);
-        } catch (IOException e) {
-            throw new UncheckedIOException(decodeFailureMessage(key) + ": " + e, e);
+        } catch (IOException | JacksonException e) {
+            throw new UncheckedIOException(
+                    decodeFailureMessage(key) + ": " + e, DocumentCodec.checked(e));
         } catch (RuntimeException e) {
             // Not wrapped, so that the application can catch its own exception type.
             e.addSuppressed(new IOException(decodeFailureMessage(key)));

@@ -1,6 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Routing.Direct;
 import coterie.client.Routing.OtherRegions;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A client of one cluster. It is immutable and thread-safe: create one, share it, and close it at

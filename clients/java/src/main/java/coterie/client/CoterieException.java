@@ -1,10 +1,10 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.internal.FailureText;
 import coterie.client.internal.ProblemCodes;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Signals that a request failed: the cluster returned an error, or no node responded. */
 public final class CoterieException extends RuntimeException {
@@ -71,7 +71,7 @@ public final class CoterieException extends RuntimeException {
         String code = ProblemCodes.of(problem).orElse("http-" + status);
         boolean wasNotApplied =
                 problem.has("outcome")
-                        ? problem.get("outcome").asText().equals("not-applied")
+                        ? problem.get("outcome").asString("").equals("not-applied")
                         : status < 500
                                 || code.equals("not-ready")
                                 || code.equals("insufficient-storage");
@@ -80,7 +80,7 @@ public final class CoterieException extends RuntimeException {
         boolean mayHaveApplied =
                 !isRead && (!wasNotApplied || (earlierAttemptMayHaveApplied && status != 412));
         String detail =
-                problem.path("detail").asText("the response is not a Coterie problem document");
+                problem.path("detail").asString("the response is not a Coterie problem document");
         return new CoterieException(status, code, detail, mayHaveApplied, null);
     }
 

@@ -2,11 +2,6 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
@@ -16,6 +11,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Extracts the exact bytes of the values embedded in the API's JSON documents. */
 final class DocumentCodec {
@@ -24,15 +26,21 @@ final class DocumentCodec {
      * Raises Jackson's default limits, because a value can be longer, and embedding it in a
      * document nests it deeper.
      */
-    static final ObjectMapper JSON =
-            new ObjectMapper(
-                    JsonFactory.builder()
-                            .streamReadConstraints(
-                                    StreamReadConstraints.builder()
-                                            .maxStringLength(Integer.MAX_VALUE)
-                                            .maxNestingDepth(2_000)
-                                            .build())
-                            .build());
+    static final JsonMapper JSON =
+            JsonMapper.builder(
+                            JsonFactory.builderWithJackson2Defaults()
+                                    .streamReadConstraints(
+                                            StreamReadConstraints.builder()
+                                                    .maxStringLength(Integer.MAX_VALUE)
+                                                    .maxNestingDepth(2_000)
+                                                    .build())
+                                    .streamWriteConstraints(
+                                            StreamWriteConstraints.builder()
+                                                    .maxNestingDepth(1_000)
+                                                    .build())
+                                    .build())
+                    .configureForJackson2()
+                    .build();
 
     /** Bounds the recursion on a malformed response. */
     private static final int MAX_SIBLING_DEPTH = 16;
@@ -54,19 +62,28 @@ final class DocumentCodec {
         try (JsonParser parser = JSON.createParser(document)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
-                        && parser.getParsingContext().getParent().inArray()) {
+                        && parser.streamReadContext().getParent().inArray()) {
                     entries.add(readEntry(parser, document));
                 }
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        } catch (IOException | JacksonException e) {
+            throw unchecked(e);
         }
         return entries;
     }
 
+    /** Applications catch one type for all that cannot be encoded or decoded. */
+    static UncheckedIOException unchecked(Exception e) {
+        return new UncheckedIOException(checked(e));
+    }
+
+    static IOException checked(Exception e) {
+        return e instanceof IOException io ? io : new IOException(e.getMessage(), e);
+    }
+
     /** Reads an object that has a value, siblings or neither. */
     static Entry readEntry(JsonParser parser, byte[] document) throws IOException {
-        if (parser.getParsingContext().getNestingDepth() > MAX_SIBLING_DEPTH) {
+        if (parser.streamReadContext().getNestingDepth() > MAX_SIBLING_DEPTH) {
             throw new IOException(
                     "siblings are nested more than " + MAX_SIBLING_DEPTH + " levels deep");
         }
@@ -75,16 +92,16 @@ final class DocumentCodec {
         byte[] value = null;
         String version = null;
         String type = "";
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
             String name = parser.currentName();
             parser.nextToken();
             switch (name) {
-                case "version", "context" -> version = parser.getText();
-                case "key" -> key = KeyText.unescape(parser.getText());
+                case "version", "context" -> version = parser.getString();
+                case "key" -> key = KeyText.unescape(parser.getString());
                 case "siblings" -> values = readSiblings(parser, document);
-                case "contentType" -> type = parser.getText();
+                case "contentType" -> type = parser.getString();
                 case "base64" -> value = parser.getBinaryValue();
-                case "text" -> value = encode(parser.getText(), type);
+                case "text" -> value = encode(parser.getString(), type);
                 case "json" -> value = readEmbeddedJson(parser, document);
                 default -> parser.skipChildren();
             }
@@ -112,7 +129,7 @@ final class DocumentCodec {
     }
 
     /** Includes the surrounding whitespace, which is part of the stored value. */
-    static byte[] readEmbeddedJson(JsonParser parser, byte[] document) throws IOException {
+    static byte[] readEmbeddedJson(JsonParser parser, byte[] document) {
         int from = (int) parser.currentTokenLocation().getByteOffset();
         parser.skipChildren().finishToken();
         int to = (int) parser.currentLocation().getByteOffset();

@@ -1,7 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,6 +8,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Reads the results of a multiplexed response as they arrive. A frame is one line with a JSON array
@@ -39,13 +40,14 @@ final class FrameReader {
     List<Head> readHeads() throws IOException {
         int length = awaitLine();
         List<Head> heads = new ArrayList<>();
-        try (JsonParser json =
-                DocumentCodec.JSON.getFactory().createParser(buffer, start, length)) {
+        try (JsonParser json = DocumentCodec.JSON.createParser(buffer, start, length)) {
             require(json.nextToken() == JsonToken.START_ARRAY);
             while (json.nextToken() == JsonToken.START_OBJECT) {
                 heads.add(parseHead(json));
             }
             require(json.currentToken() == JsonToken.END_ARRAY && json.nextToken() == null);
+        } catch (JacksonException e) {
+            throw DocumentCodec.checked(e);
         }
         require(!heads.isEmpty());
         start += length + 1;
@@ -85,7 +87,7 @@ final class FrameReader {
         int status = 0;
         int length = 0;
         Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+        for (String name = json.nextName(); name != null; name = json.nextName()) {
             JsonToken value = json.nextToken();
             switch (name) {
                 case "index" -> index = json.getIntValue();
@@ -93,7 +95,7 @@ final class FrameReader {
                 case "length" -> length = json.getIntValue();
                 default -> {
                     if (value == JsonToken.VALUE_STRING) {
-                        headers.put(name, json.getText());
+                        headers.put(name, json.getString());
                     }
                     json.skipChildren();
                 }

@@ -1,16 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.json.UTF8StreamJsonParser;
-import com.fasterxml.jackson.core.util.JsonParserDelegate;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -23,6 +12,18 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.json.UTF8StreamJsonParser;
+import tools.jackson.core.util.JsonParserDelegate;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.cfg.JsonNodeFeature;
 
 /**
  * Decodes exactly one JSON document, and reports a number that its Java type has rounded. For an
@@ -55,7 +56,7 @@ record JsonDecoder<T>(
                             .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
                             .readValue(parser);
             return parser.rounding == null ? value : null;
-        } catch (IOException | NumberFormatException exponentOutOfRange) {
+        } catch (JacksonException | NumberFormatException exponentOutOfRange) {
             return null;
         }
     }
@@ -73,7 +74,7 @@ record JsonDecoder<T>(
             }
             T value = mapper.readValue(parser, type);
             if (parser.nextToken() != null) {
-                throw new JsonParseException(parser, "a second JSON document follows the first");
+                throw new StreamReadException(parser, "a second JSON document follows the first");
             }
             String rounding = parser.rounding;
             if (value instanceof JsonNode
@@ -95,11 +96,11 @@ record JsonDecoder<T>(
         }
     }
 
-    private void checkShape(byte[] stored, T value, Consumer<String> onLoss) throws IOException {
+    private void checkShape(byte[] stored, T value, Consumer<String> onLoss) {
         byte[] written;
         try {
             written = mapper.writeValueAsBytes(value);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             // A transaction may only read this value.
             onLoss.accept(e.toString());
             return;
@@ -140,33 +141,33 @@ record JsonDecoder<T>(
         /**
          * Decides the usual cases without printing the number, which costs more than parsing it.
          */
-        private boolean isCertainlyExact(Number number) throws IOException {
+        private boolean isCertainlyExact(Number number) {
             if (number instanceof Double value) {
                 // An exponent could take a short text beyond the range of a double.
                 double size = Math.abs(value);
-                return getTextLength() <= EXACT_DIGITS && size > 1e-15 && size < 1e15;
+                return getStringLength() <= EXACT_DIGITS && size > 1e-15 && size < 1e15;
             }
             // The parser rejects an integer that overflows these types.
             return (number instanceof Integer || number instanceof Long)
                     && hasToken(JsonToken.VALUE_NUMBER_INT);
         }
 
-        private <N extends Number> N check(N number) throws IOException {
+        private <N extends Number> N check(N number) {
             if (rounding == null
                     && hasCurrentToken()
                     && currentToken().isNumeric()
                     && !isCertainlyExact(number)
-                    && !isSameNumber(getText(), number.toString())) {
+                    && !isSameNumber(getString(), number.toString())) {
                 hasOtherDigits = true;
                 // Other programs read an integer exactly, so all of its digits must stay.
                 if (hasToken(JsonToken.VALUE_NUMBER_FLOAT)
                         && (number instanceof Double || number instanceof Float)
-                        && isRendering(getText(), number)) {
+                        && isRendering(getString(), number)) {
                     return number;
                 }
-                String path = getParsingContext().pathAsPointer().toString();
+                String path = streamReadContext().pathAsPointer().toString();
                 rounding =
-                        getText()
+                        getString()
                                 + (path.isEmpty() ? "" : " at " + path)
                                 + " was read as "
                                 + number;
@@ -206,52 +207,52 @@ record JsonDecoder<T>(
         }
 
         @Override
-        public Number getNumberValue() throws IOException {
+        public Number getNumberValue() {
             return check(super.getNumberValue());
         }
 
         @Override
-        public double getDoubleValue() throws IOException {
+        public double getDoubleValue() {
             return check(super.getDoubleValue());
         }
 
         @Override
-        public float getFloatValue() throws IOException {
+        public float getFloatValue() {
             return check(super.getFloatValue());
         }
 
         @Override
-        public BigInteger getBigIntegerValue() throws IOException {
+        public BigInteger getBigIntegerValue() {
             return check(super.getBigIntegerValue());
         }
 
         @Override
-        public long getLongValue() throws IOException {
+        public long getLongValue() {
             return check(super.getLongValue());
         }
 
         @Override
-        public long getValueAsLong() throws IOException {
+        public long getValueAsLong() {
             return check(super.getValueAsLong());
         }
 
         @Override
-        public int getIntValue() throws IOException {
+        public int getIntValue() {
             return check(super.getIntValue());
         }
 
         @Override
-        public int getValueAsInt() throws IOException {
+        public int getValueAsInt() {
             return check(super.getValueAsInt());
         }
 
         @Override
-        public short getShortValue() throws IOException {
+        public short getShortValue() {
             return check(super.getShortValue());
         }
 
         @Override
-        public byte getByteValue() throws IOException {
+        public byte getByteValue() {
             return check(super.getByteValue());
         }
     }

@@ -1,10 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonStreamContext;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -14,6 +9,10 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.TokenStreamContext;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * How many values of each kind a JSON document has at each path.
@@ -36,11 +35,11 @@ final class JsonShape {
     private final Map<Place, Integer> counts = new LinkedHashMap<>();
 
     /** Omits the fields with these names, at any depth. */
-    JsonShape(ObjectMapper mapper, byte[] document, Set<String> omitted) throws IOException {
+    JsonShape(ObjectMapper mapper, byte[] document, Set<String> omitted) {
         Deque<Set<String>> names = new ArrayDeque<>();
         try (JsonParser parser = mapper.createParser(document)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
-                JsonStreamContext context = parser.getParsingContext();
+                TokenStreamContext context = parser.streamReadContext();
                 if (token.isStructEnd()) {
                     names.pop();
                 } else if (token.isStructStart()) {
@@ -58,18 +57,18 @@ final class JsonShape {
         }
     }
 
-    private void count(JsonStreamContext context, String kind) {
+    private void count(TokenStreamContext context, String kind) {
         counts.merge(new Place(path(context), kind), 1, Integer::sum);
     }
 
-    private static String path(JsonStreamContext context) {
+    private static String path(TokenStreamContext context) {
         return context.inRoot()
                 ? ""
                 : path(context.getParent())
-                        + (context.inArray() ? "/*" : "/" + context.getCurrentName());
+                        + (context.inArray() ? "/*" : "/" + context.currentName());
     }
 
-    private static String kind(JsonParser parser) throws IOException {
+    private static String kind(JsonParser parser) {
         return switch (parser.currentToken()) {
             case START_OBJECT -> "object";
             case START_ARRAY -> "array";
@@ -78,7 +77,7 @@ final class JsonShape {
             case VALUE_NULL -> NULL;
             default -> {
                 // Jackson cuts a time down to a LocalDate or a LocalDateTime.
-                Matcher time = TIME.matcher(parser.getText());
+                Matcher time = TIME.matcher(parser.getString());
                 yield !time.matches() ? "string" : time.group(1) == null ? "local time" : "time";
             }
         };

@@ -1,27 +1,41 @@
 package coterie.client;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonFormat;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.deser.std.NumberDeserializers;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
-import java.io.IOException;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.Month;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
 import java.time.YearMonth;
 import java.time.ZonedDateTime;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.deser.jdk.NumberDeserializers;
+import tools.jackson.databind.introspect.AccessorNamingStrategy;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.DefaultAccessorNamingStrategy;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.std.ToStringSerializer;
+import tools.jackson.databind.util.StdDateFormat;
 
 /** The mapper of {@link Codec#json(Class)}, which is built only when it is used. */
 final class JsonValues {
@@ -32,27 +46,80 @@ final class JsonValues {
 
     /** Lets the parser truncate a fraction, so that {@link JsonDecoder} notices it. */
     private static final class BigIntegers extends NumberDeserializers.BigIntegerDeserializer {
-        private static final long serialVersionUID = 1L;
 
         @Override
-        public BigInteger deserialize(JsonParser parser, DeserializationContext context)
-                throws IOException {
+        public BigInteger deserialize(JsonParser parser, DeserializationContext context) {
             return parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)
                     ? parser.getBigIntegerValue()
                     : super.deserialize(parser, context);
         }
     }
 
+    /**
+     * Names the property of {@code getURL} "url", as stored values do. Jackson 3 would name it
+     * "URL".
+     */
+    private static final class PropertyNames extends DefaultAccessorNamingStrategy.Provider {
+        private static final long serialVersionUID = 1L;
+        private static final Pattern CAPITALS = Pattern.compile("^\\p{Lu}+");
+
+        @Override
+        public AccessorNamingStrategy forPOJO(MapperConfig<?> config, AnnotatedClass type) {
+            return new DefaultAccessorNamingStrategy(config, type, "set", "get", "is", null) {
+                @Override
+                protected @Nullable String stdManglePropertyName(String method, int prefixLength) {
+                    return propertyName(method.substring(prefixLength));
+                }
+            };
+        }
+
+        @Override
+        public AccessorNamingStrategy forRecord(MapperConfig<?> config, AnnotatedClass type) {
+            return new DefaultAccessorNamingStrategy.RecordNaming(config, type) {
+                @Override
+                protected @Nullable String stdManglePropertyName(String method, int prefixLength) {
+                    return propertyName(method.substring(prefixLength));
+                }
+            };
+        }
+
+        private static @Nullable String propertyName(String name) {
+            return name.isEmpty()
+                    ? null
+                    : CAPITALS.matcher(name)
+                            .replaceFirst(capitals -> capitals.group().toLowerCase(Locale.ROOT));
+        }
+    }
+
+    /** Writes "en_GB", as stored values do, instead of "en-GB". */
+    private static final class LocaleKeys extends ValueSerializer<Locale> {
+        @Override
+        public void serialize(Locale key, JsonGenerator json, SerializationContext context) {
+            json.writeName(key.toString());
+        }
+    }
+
+    /** Stored values were written with the defaults of Jackson 2, so it keeps those. */
     private static ObjectMapper mapper() {
-        ObjectMapper mapper =
+        JsonMapper.Builder mapper =
                 DocumentCodec.JSON
-                        .copy()
-                        .registerModule(new JavaTimeModule())
-                        .registerModule(
+                        .rebuild()
+                        .accessorNaming(new PropertyNames())
+                        .changeDefaultVisibility(visibility ->
+                                visibility
+                                        .withCreatorVisibility(Visibility.ANY)
+                                        .withScalarConstructorVisibility(Visibility.ANY))
+                        .addModule(
                                 new SimpleModule()
+                                        .addSerializer(Locale.class, ToStringSerializer.instance)
+                                        .addKeySerializer(Locale.class, new LocaleKeys())
+                                        .addSerializer(Month.class, ToStringSerializer.instance)
                                         .addDeserializer(BigInteger.class, new BigIntegers()))
-                        .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
-                        .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                        .disable(MapperFeature.ALLOW_VOID_VALUED_PROPERTIES)
+                        .defaultDateFormat(new StdDateFormat().withZeroOffsetAsZ(false))
+                        .enable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
+                        .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
+                        .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         // Configured per type, because java.util.Date must remain a number,
         // as earlier versions stored it.
@@ -67,9 +134,11 @@ final class JsonValues {
                         ZonedDateTime.class,
                         YearMonth.class,
                         Duration.class)) {
-            mapper.configOverride(type)
-                    .setFormat(JsonFormat.Value.forShape(JsonFormat.Shape.STRING));
+            mapper.withConfigOverride(
+                    type,
+                    override ->
+                            override.setFormat(JsonFormat.Value.forShape(JsonFormat.Shape.STRING)));
         }
-        return mapper;
+        return mapper.build();
     }
 }

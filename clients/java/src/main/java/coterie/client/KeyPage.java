@@ -1,6 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -12,6 +11,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * One page of a key listing, in byte order. A page that is not the last can be short or empty.
@@ -95,11 +95,11 @@ public record KeyPage(
                 response -> {
                     JsonNode page = response.document();
                     List<String> keys = new ArrayList<>();
-                    page.path("keys").forEach(key -> keys.add(KeyText.unescape(key.asText())));
+                    page.path("keys").forEach(key -> keys.add(KeyText.unescape(key.asString())));
                     List<String> missingRegions = new ArrayList<>();
                     page.path("missingRegions")
-                            .forEach(region -> missingRegions.add(region.asText()));
-                    String next = page.path("next").textValue();
+                            .forEach(region -> missingRegions.add(region.asString()));
+                    String next = page.path("next").stringValue(null);
                     return new KeyPage(
                             keys,
                             next == null ? null : KeyText.unescape(next),

@@ -220,7 +220,7 @@ public final class LockBuilder {
                             response.status() != 404
                                             && response.document()
                                                     .path("owner")
-                                                    .asText()
+                                                    .asString()
                                                     .equals(holder)
                                     ? lockOf(response, System.nanoTime()).release()
                                     : CompletableFuture.completedFuture(null));

@@ -3,13 +3,12 @@ package coterie.client;
 import static coterie.client.Utf8.requireEncodable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.util.RawValue;
 import java.util.Collection;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.util.RawValue;
 
 /**
  * The changes of one atomic update of a map. Removals are applied before the other changes,
@@ -38,8 +37,7 @@ public final class MapChanges {
     /** Adds to a counter. Concurrent increments all count. */
     public MapChanges increment(String field, long amount) {
         ObjectNode amounts = json.withObject("/increment");
-        amounts.put(
-                requireEncodable(field), Math.addExact(amounts.path(field).longValue(), amount));
+        amounts.put(requireEncodable(field), Math.addExact(amounts.path(field).asLong(), amount));
         return this;
     }
 
@@ -135,10 +133,7 @@ public final class MapChanges {
 
     private MapChanges append(ObjectNode parent, String name, String... strings) {
         for (String string : strings) {
-            // Jackson 2.15 lacks withArrayProperty, and withArray takes "/a" for a JSON pointer.
-            ArrayNode array =
-                    parent.has(name) ? (ArrayNode) parent.get(name) : parent.putArray(name);
-            array.add(requireEncodable(string));
+            parent.withArrayProperty(name).add(requireEncodable(string));
         }
         return this;
     }

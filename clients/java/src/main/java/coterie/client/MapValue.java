@@ -1,12 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.POJONode;
-import com.fasterxml.jackson.databind.util.RawValue;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.Collections;
@@ -18,6 +11,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.POJONode;
+import tools.jackson.databind.util.RawValue;
 
 /**
  * The fields of a map, sorted by name. A field that is missing counts as zero, empty or disabled.
@@ -55,8 +56,12 @@ public record MapValue(
             throw new IllegalArgumentException(
                     "the register '" + field + "' has a number beyond the range of BigDecimal");
         }
-        return Optional.ofNullable(registers.get(field))
-                .map(json -> JsonValues.MAPPER.convertValue(json, type));
+        try {
+            return Optional.ofNullable(registers.get(field))
+                    .map(json -> JsonValues.MAPPER.convertValue(json, type));
+        } catch (JacksonException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
     }
 
     /** Returns whether a flag is enabled. */
@@ -68,7 +73,7 @@ public record MapValue(
         ObjectNode map = DocumentCodec.JSON.createObjectNode();
         try (JsonParser parser = DocumentCodec.JSON.createParser(bytes)) {
             parser.nextToken();
-            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
                 String section = parser.currentName();
                 if (parser.nextToken() == JsonToken.START_OBJECT && section.equals("registers")) {
                     readRegisters(parser, bytes, map.putObject(section));
@@ -76,14 +81,14 @@ public record MapValue(
                     map.set(section, parser.readValueAsTree());
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException | JacksonException e) {
             throw notAMap(e);
         }
         if (map.isEmpty() || SECTIONS.stream().filter(map::has).count() != map.size()) {
             throw notAMap(null);
         }
         return new MapValue(
-                fields(map.path("counters"), JsonNode::bigIntegerValue),
+                fields(map.path("counters"), total -> total.bigIntegerValue(BigInteger.ZERO)),
                 fields(map.path("sets"), MapValue::strings),
                 fields(map.path("registers"), json -> json),
                 strings(map.path("flags")));
@@ -93,7 +98,7 @@ public record MapValue(
     private static void readRegisters(JsonParser parser, byte[] bytes, ObjectNode registers)
             throws IOException {
         ObjectReader reader = DocumentCodec.JSON.readerFor(JsonNode.class);
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
             String field = parser.currentName();
             parser.nextToken();
             byte[] json = DocumentCodec.readEmbeddedJson(parser, bytes);
@@ -106,7 +111,7 @@ public record MapValue(
         }
     }
 
-    private static CoterieException notAMap(@Nullable IOException cause) {
+    private static CoterieException notAMap(@Nullable Exception cause) {
         return new CoterieException(
                 409, "conflict", "the key has a plain value, not a map", false, cause);
     }
@@ -120,7 +125,7 @@ public record MapValue(
 
     private static Set<String> strings(JsonNode array) {
         Set<String> strings = new LinkedHashSet<>();
-        array.forEach(element -> strings.add(element.asText()));
+        array.forEach(element -> strings.add(element.asString("")));
         return Collections.unmodifiableSet(strings);
     }
 }

@@ -1,10 +1,10 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.internal.DeleteCursor;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Deletes the keys of a bucket page by page. A page is retried only after the node has reported

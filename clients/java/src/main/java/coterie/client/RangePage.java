@@ -1,13 +1,13 @@
 package coterie.client;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * One page of a range read. It is not a snapshot.
@@ -34,23 +34,23 @@ public record RangePage<T>(
         try (JsonParser parser = DocumentCodec.JSON.createParser(body)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
-                        && parser.getParsingContext().getParent().inArray()) {
+                        && parser.streamReadContext().getParent().inArray()) {
                     DocumentCodec.Entry entry = DocumentCodec.readEntry(parser, body);
                     entries.addDecoded(() -> decode.apply(entry));
                 } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {
-                    next = range.remainderAfter(parser.getText());
+                    next = range.remainderAfter(parser.getString());
                 } else if (token == JsonToken.VALUE_TRUE
                         && "partial".equals(parser.currentName())) {
                     isPartial = true;
                 } else if (token == JsonToken.START_ARRAY
                         && "missingRegions".equals(parser.currentName())) {
                     while (parser.nextToken() == JsonToken.VALUE_STRING) {
-                        missingRegions.add(parser.getText());
+                        missingRegions.add(parser.getString());
                     }
                 }
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        } catch (IOException | JacksonException e) {
+            throw DocumentCodec.unchecked(e);
         }
         return new RangePage<>(entries, next, isPartial, missingRegions);
     }

@@ -1,7 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.FilterInputStream;
@@ -14,6 +12,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /** A node's HTTP response. Not thread-safe. */
 public final class Response {
@@ -142,7 +143,7 @@ public final class Response {
     public JsonNode json() {
         try {
             return DocumentCodec.JSON.readTree(body());
-        } catch (IOException notJson) {
+        } catch (JacksonException notJson) {
             return MissingNode.getInstance();
         }
     }

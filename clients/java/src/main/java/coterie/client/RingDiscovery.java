@@ -1,6 +1,5 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Routing.OtherRegions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Fetches the members and the ring in the background (DeCandia et al., "Dynamo", SOSP 2007, §6.4).
@@ -100,10 +100,11 @@ final class RingDiscovery {
         String region = nodes.region();
         // A node rejects a region that has no members, and a single region needs no name.
         boolean hasRegions =
-                cluster.path("members").findValuesAsText("region").stream().distinct().count() > 1;
+                cluster.path("members").findValuesAsString("region").stream().distinct().count()
+                        > 1;
         String query = hasRegions && region != null ? "?region=" + Request.escape(region) : "";
-        String scope = cluster.required("cluster").asText() + query + " ";
-        if (ringVersion.equals(scope + cluster.path("epoch").asText())) {
+        String scope = cluster.required("cluster").asString() + query + " ";
+        if (ringVersion.equals(scope + cluster.path("epoch").asString())) {
             return CompletableFuture.completedFuture(null);
         }
         return get("/v1/cluster/ring" + query, authorization)
@@ -111,11 +112,11 @@ final class RingDiscovery {
                     List<List<String>> partitions = new ArrayList<>();
                     for (JsonNode partition : document.required("partitions")) {
                         List<String> ids = new ArrayList<>();
-                        partition.path("preferenceList").forEach(id -> ids.add(id.asText()));
+                        partition.path("preferenceList").forEach(id -> ids.add(id.asString()));
                         partitions.add(ids);
                     }
                     ring = partitions;
-                    epoch = document.path("epoch").asText();
+                    epoch = document.path("epoch").asString();
                     ringVersion = scope + epoch;
                 });
     }
@@ -124,15 +125,16 @@ final class RingDiscovery {
         boolean mayLeaveRegion = nodes.routing().otherRegions() != OtherRegions.NEVER;
         Map<String, String> addresses = new HashMap<>();
         for (JsonNode member : cluster.path("members")) {
-            if (member.path("http").isTextual()
-                    && !member.path("state").asText().equals("removed")
+            if (member.path("http").isString()
+                    && !member.path("state").asString().equals("removed")
                     && nodes.region() != null
-                    && !HttpClients.isBehindProxy(nodes.scheme() + member.path("http").asText())
-                    && (mayLeaveRegion || member.path("region").asText().equals(nodes.region()))) {
-                addresses.put(member.path("id").asText(), member.path("http").asText());
+                    && !HttpClients.isBehindProxy(nodes.scheme() + member.path("http").asString())
+                    && (mayLeaveRegion
+                            || member.path("region").asString().equals(nodes.region()))) {
+                addresses.put(member.path("id").asString(), member.path("http").asString());
             }
         }
-        nodes.setMembers(cluster.path("cluster").asText(), addresses, ring);
+        nodes.setMembers(cluster.path("cluster").asString(), addresses, ring);
     }
 
     /** A failure costs only a hop, and the application has not asked for the ring. */

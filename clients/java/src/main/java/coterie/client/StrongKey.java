@@ -1,7 +1,7 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A strong key that a transaction uses. {@link StrongBucket#key} creates it. Keys with the same

@@ -2,10 +2,10 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A set of changes to strong keys that commit atomically, provided that no key has changed since it
@@ -74,6 +74,6 @@ public final class Transaction {
                         ? client.send(request, RequestDispatcher.Mode.SENT_BEFORE)
                         : client.send(request);
         return Cancellation.write(
-                Cancellation.map(sent, response -> response.document().path("version").asText()));
+                Cancellation.map(sent, response -> response.document().path("version").asString()));
     }
 }

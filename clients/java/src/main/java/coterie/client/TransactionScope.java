@@ -2,7 +2,6 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The keys of one attempt of {@link Coterie#transact}. Reads see the attempt's own writes. Writes
@@ -384,7 +384,7 @@ public final class TransactionScope {
         Map<StrongKey<?>, Read> reads = new LinkedHashMap<>();
         for (int i = 0; i < keys.size(); i++) {
             Optional<String> time =
-                    Optional.ofNullable(fields.path(i).path("expiresAt").textValue());
+                    Optional.ofNullable(fields.path(i).path("expiresAt").stringValue(null));
             DocumentCodec.Entry entry = entries.get(i);
             reads.put(
                     keys.get(i),

@@ -1,11 +1,11 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The expiry that a bucket's view gives to the values that it writes.
@@ -75,7 +75,7 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
             if (sibling.has("contentType")) {
                 Instant expiresAt =
                         sibling.has("expiresAt")
-                                ? Instant.parse(sibling.get("expiresAt").asText())
+                                ? Instant.parse(sibling.get("expiresAt").asString())
                                 : Instant.MAX;
                 latest = expiresAt.isAfter(latest) ? expiresAt : latest;
             }

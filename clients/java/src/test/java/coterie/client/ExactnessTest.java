@@ -7,9 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -25,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Nothing is silently changed or taken for absent. */
 class ExactnessTest {
@@ -177,7 +176,7 @@ class ExactnessTest {
                 List.of(
                         Codec.json(User.class),
                         Codec.<User>json(
-                                new ObjectMapper().registerModule(new JavaTimeModule()),
+                                new ObjectMapper(),
                                 DocumentCodec.JSON.constructType(User.class)))) {
             Bucket<User> users = client.bucket("b", codec);
             StrongBucket<User> strongUsers = client.strongBucket("b", codec);
@@ -308,7 +307,7 @@ class ExactnessTest {
         assertThat(node.received)
                 .extracting(request -> request.target().toString())
                 .contains("/v1/strong/b/%FF%2B%2525%F0%9F%92%80%C3");
-        assertThat(strong.newJsonEntry(key).path("key").asText()).isEqualTo(listed);
+        assertThat(strong.newJsonEntry(key).path("key").asString()).isEqualTo(listed);
     }
 
     @Test

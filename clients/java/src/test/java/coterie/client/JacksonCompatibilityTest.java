@@ -4,8 +4,6 @@ import static java.lang.invoke.MethodType.methodType;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.reflect.Constructor;
@@ -21,13 +19,14 @@ import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The CI tier runs this module's default tests again with the oldest supported Jackson. */
 class JacksonCompatibilityTest {
 
     /** A field or method of Jackson in a constant pool, as javap prints it. */
     private static final Pattern REFERENCE =
-            Pattern.compile("ref .*// (com/fasterxml/[^.]+)\\.(\\S+)");
+            Pattern.compile("ref .*// ((?:com/fasterxml|tools)/jackson/[^.]+)\\.(\\S+)");
 
     @Test
     @EnabledIfSystemProperty(named = "oldest.jackson", matches = ".+")
@@ -35,8 +34,8 @@ class JacksonCompatibilityTest {
         String oldest = System.getProperty("oldest.jackson");
 
         assertThat(DocumentCodec.JSON.version()).hasToString(oldest);
-        assertThat(DocumentCodec.JSON.getFactory().version()).hasToString(oldest);
-        assertThat(new JavaTimeModule().version()).hasToString(oldest);
+        assertThat(DocumentCodec.JSON.tokenStreamFactory().version()).hasToString(oldest);
+
         assertThat(Path.of(System.getProperty("coterie.root"), "docs/java-client.md"))
                 .content(UTF_8)
                 .contains("Jackson " + oldest);

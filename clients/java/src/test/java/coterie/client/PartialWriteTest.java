@@ -3,14 +3,14 @@ package coterie.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.std.ToStringSerializer;
 
 /** The blocking client and views. The shared scenarios have the rules for all clients. */
 class PartialWriteTest {
@@ -44,11 +44,11 @@ class PartialWriteTest {
     void aResultIsSerializedWithItsKeyValueAndVersion() {
         ObjectMapper mapper =
                 DocumentCodec.JSON
-                        .copy()
-                        .registerModule(
+                        .rebuild()
+                        .addModule(
                                 new SimpleModule()
-                                        .addSerializer(
-                                                Optional.class, ToStringSerializer.instance));
+                                        .addSerializer(Optional.class, ToStringSerializer.instance))
+                        .build();
 
         assertThat(mapper.valueToTree(bucket(client).delete("k")).toString().replace('"', '\''))
                 .isEqualTo("{'key':'k','value':'Optional.empty','version':'seen'}");

@@ -2,11 +2,11 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import tools.jackson.databind.JsonNode;
 
 /** A multiplexed request at a {@link MockNode}, whose response the test writes. */
 final class SharedRequest {
@@ -25,7 +25,7 @@ final class SharedRequest {
     }
 
     List<String> keys() {
-        return entries.findValuesAsText("path").stream()
+        return entries.findValuesAsString("path").stream()
                 .map(path -> path.substring(path.lastIndexOf('/') + 1))
                 .toList();
     }

@@ -367,7 +367,7 @@ class SharingTest {
         var write = bucket.tracked(view -> view.add("k", "v"));
         node.shared.take().end();
         SharedRequest resend = node.shared.take();
-        assertThat(resend.entries.get(0).path("coterie-attempt").asText()).contains(".2;age=");
+        assertThat(resend.entries.get(0).path("coterie-attempt").asString()).contains(".2;age=");
         resend.succeed();
         assertThat(write.join().resent()).isTrue();
     }

@@ -3,11 +3,6 @@ package coterie.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.util.JsonParserDelegate;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
@@ -24,6 +19,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 
 /** What is read and written back is unchanged, or the call fails. */
 class WriteBackTest {
@@ -79,9 +79,10 @@ class WriteBackTest {
                     "");
 
     private static final ObjectMapper EXACT =
-            new ObjectMapper()
+            JsonMapper.builder()
                     .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-                    .enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
+                    .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                    .build();
 
     record Typed(
             int count,
@@ -96,17 +97,6 @@ class WriteBackTest {
             Map<Integer, Object> numbered,
             Object any,
             Typed next) {}
-
-    private static JsonNode exact(byte[] json) throws IOException {
-        return EXACT.readTree(
-                new JsonParserDelegate(EXACT.createParser(json)) {
-                    // Jackson 2.15 takes 1e400 for infinity, and then reads it as a double.
-                    @Override
-                    public boolean isNaN() {
-                        return false;
-                    }
-                });
-    }
 
     private static <T> T pick(Random random, List<T> choices) {
         return choices.get(random.nextInt(choices.size()));
@@ -173,7 +163,10 @@ class WriteBackTest {
                 for (Codec<?> codec : List.of(Codec.json(type), Codec.json(type).forUpdate())) {
                     for (byte[] written : rewrite(codec, bytes).stream().toList()) {
                         rewritten++;
-                        assertThat(keeps(exact(written), exact(stored.getBytes(UTF_8))))
+                        assertThat(
+                                        keeps(
+                                                EXACT.readTree(written),
+                                                EXACT.readTree(stored.getBytes(UTF_8))))
                                 .as(
                                         "seed %d: %s as %s became %s",
                                         seed, stored, type, new String(written, UTF_8))

@@ -1,6 +1,5 @@
 package coterie.dynamodb;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.environment.Environment;
 import coterie.dynamodb.operation.Invocation;
 import coterie.dynamodb.operation.Operations;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Serves DynamoDB's API on one node. Requests are distributed round-robin over its event loops.

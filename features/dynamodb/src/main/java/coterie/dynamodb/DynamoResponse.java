@@ -1,10 +1,10 @@
 package coterie.dynamodb;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
 
 /** An HTTP status and a JSON body, and the error that they represent, if any. */
 @SuppressWarnings("ArrayRecordComponent") // never compared

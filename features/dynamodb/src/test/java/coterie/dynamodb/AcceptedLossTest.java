@@ -4,13 +4,13 @@ import static coterie.dynamodb.Requests.errorName;
 import static coterie.dynamodb.Requests.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.ring.property.Property;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Tables after an accepted loss, which takes any subset of the strong keys back in time. */
 class AcceptedLossTest {
@@ -69,7 +69,7 @@ class AcceptedLossTest {
     /** Returns the table's status. */
     private static String checkIndexes(FakeDynamoCluster cluster) {
         JsonNode description = cluster.callSuccessfully("DescribeTable", TABLE);
-        for (String index : description.findValuesAsText("IndexName")) {
+        for (String index : description.findValuesAsString("IndexName")) {
             JsonNode page = cluster.call("Scan", TABLE.deepCopy().put("IndexName", index));
             if (errorName(page).isEmpty()) {
                 assertThat(page.path("Items"))
@@ -79,7 +79,7 @@ class AcceptedLossTest {
                         .doesNotContainPattern("(Table|Index)Status...ACTIVE");
             }
         }
-        return description.findPath("TableStatus").asText();
+        return description.findPath("TableStatus").asString();
     }
 
     @Test

@@ -2,7 +2,6 @@ package coterie.dynamodb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.DynamoJson;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Runs the requests in {@code src/test/resources/examples}, which cover what {@link
@@ -47,7 +47,7 @@ class ApiExamplesTest {
                         assertThat(
                                         Requests.errorName(response)
                                                 + " "
-                                                + response.path("message").asText())
+                                                + response.path("message").asString())
                                 .as(location)
                                 .contains(words[1].split(" ", 2));
                 default -> {

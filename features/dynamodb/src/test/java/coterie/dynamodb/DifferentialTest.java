@@ -3,9 +3,6 @@ package coterie.dynamodb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.dynamodb.value.DynamoJson;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -25,6 +22,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
 
 /**
  * Sends the same random requests to Coterie and to dynalite, and compares the responses, including
@@ -58,7 +58,7 @@ class DifferentialTest {
     private void compare(URI dynalite) throws IOException {
         cluster.callSuccessfully("CreateTable", RandomRequests.table("tbl"));
         JsonNode table = send(dynalite, "CreateTable", RandomRequests.table("tbl"));
-        while (!table.findPath("TableStatus").asText().equals("ACTIVE")) {
+        while (!table.findPath("TableStatus").asString().equals("ACTIVE")) {
             table = send(dynalite, "DescribeTable", Requests.json("{TableName:'tbl'}"));
         }
         List<String> differences = new ArrayList<>();
@@ -93,7 +93,7 @@ class DifferentialTest {
             throws IOException {
         if (request.body()
                 .path("UpdateExpression")
-                .asText()
+                .asString()
                 .matches("(?is)(?!.*\\b(SET|ADD) ).+")) {
             ObjectNode emptyUpdate = request.body().deepCopy();
             emptyUpdate.retain("TableName", "Key");
@@ -131,10 +131,10 @@ class DifferentialTest {
     private static JsonNode normalize(RandomRequests.Request request, ObjectNode response) {
         if (response.has("__type")) {
             String message =
-                    response.path(response.has("message") ? "message" : "Message").asText();
+                    response.path(response.has("message") ? "message" : "Message").asString();
             if (request.body()
                     .path("UpdateExpression")
-                    .asText()
+                    .asString()
                     .matches(".+(,| SET| ADD| delete| REMOVE) .*")) {
                 // It is unspecified which of two failing actions is reported.
                 message =
@@ -145,7 +145,7 @@ class DifferentialTest {
             }
             // dynalite words syntax errors its own way,
             // and has a second message for a start key of another partition.
-            return TextNode.valueOf(
+            return StringNode.valueOf(
                     Requests.errorName(response)
                             + ": "
                             + message.replaceFirst("(Expression: Syntax error;).*", "$1")
@@ -169,7 +169,7 @@ class DifferentialTest {
         }
         boolean isOrdered =
                 request.operation().equals("Query")
-                        && !request.body().path("IndexName").asText().equals("local");
+                        && !request.body().path("IndexName").asString().equals("local");
         return sorted(response, "", isOrdered ? Set.of("L", "Items") : Set.of("L"));
     }
 

@@ -2,8 +2,6 @@ package coterie.dynamodb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.api.StrongKeys;
 import coterie.cluster.environment.BackgroundBudget;
 import coterie.cluster.metadata.Grant.Role;
@@ -27,6 +25,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Three nodes, each with two event loops, that share {@link ScriptedStrongKeys}. Node 0 has the
@@ -192,7 +192,7 @@ final class FakeDynamoCluster {
 
     ObjectNode callSuccessfully(int node, String operation, JsonNode request) {
         ObjectNode response = sendAsync(node, operation, request).get();
-        assertThat(Requests.errorName(response)).as(response.path("message").asText()).isEmpty();
+        assertThat(Requests.errorName(response)).as(response.path("message").asString()).isEmpty();
         return response;
     }
 

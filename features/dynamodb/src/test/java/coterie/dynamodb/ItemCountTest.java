@@ -3,11 +3,11 @@ package coterie.dynamodb;
 import static coterie.dynamodb.Requests.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.dynamodb.ScriptedStrongKeys.Access;
 import coterie.dynamodb.ScriptedStrongKeys.Behavior;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** The counts and sizes that {@code DescribeTable} reports. */
 class ItemCountTest {
@@ -47,7 +47,7 @@ class ItemCountTest {
                 "PutItem", json("{TableName:'tbl', Item:{id:{S:'b'}, g:{S:'c'}}}"));
         cluster.time.advanceMillis(10_000);
         JsonNode table = describe(1, "tbl");
-        assertThat(table.findValuesAsText("ItemCount")).containsExactly("2", "1");
+        assertThat(table.findValuesAsString("ItemCount")).containsExactly("2", "1");
         assertThat(table.path("TableSizeBytes").asInt()).isEqualTo(8);
         assertThat(table.findPath("IndexSizeBytes").asInt()).isEqualTo(5);
     }

@@ -5,9 +5,6 @@ import static coterie.dynamodb.Requests.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.cluster.metadata.Grant.Role;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
@@ -21,6 +18,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
 
 /**
  * Tests requests at and beyond each limit, and requests from callers that lack the required role.
@@ -55,7 +55,7 @@ class LimitsTest {
     }
 
     private static void assertRejected(JsonNode response, String message) {
-        assertThat(response.path("message").asText()).contains(message).hasSizeLessThan(2_000);
+        assertThat(response.path("message").asString()).contains(message).hasSizeLessThan(2_000);
         assertThat(errorName(response)).isIn("ValidationException", "SerializationException");
     }
 
@@ -109,7 +109,7 @@ class LimitsTest {
                 n ->
                         json(
                                 "{TableName:'tbl', AttributesToGet:$}",
-                                generateList(n, i -> TextNode.valueOf("a" + i)));
+                                generateList(n, i -> StringNode.valueOf("a" + i)));
         assertLimit("Scan", 2_000, names, "more than 2000");
         assertRejected(cluster.call("Scan", names.apply(220_000)), "too many values");
         assertRejected(cluster.call("Scan", scanWithFilter("(".repeat(4_000))), "nesting levels");

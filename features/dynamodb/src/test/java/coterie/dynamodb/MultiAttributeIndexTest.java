@@ -4,9 +4,6 @@ import static coterie.dynamodb.Requests.json;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.table.TableChanges;
 import coterie.dynamodb.value.DynamoJson;
@@ -20,6 +17,9 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Global indexes whose partition key or sort key has several attributes. */
 class MultiAttributeIndexTest {
@@ -116,7 +116,7 @@ class MultiAttributeIndexTest {
             StringBuilder equalities = new StringBuilder("B = :p AND A = :p AND ");
             List<JsonNode> remaining = new ArrayList<>(items);
             for (String name : List.of("x", "y", "z")) {
-                Function<JsonNode, String> text = item -> item.path(name).path("S").asText();
+                Function<JsonNode, String> text = item -> item.path(name).path("S").asString();
                 operators.forEach((term, predicate) ->
                         assertFinds(
                                 equalities + term.replace("#", name),
@@ -174,11 +174,11 @@ class MultiAttributeIndexTest {
         assertThat(Requests.errorName(addIndex("AB"))).isEmpty();
         cluster.isServing = false;
         cluster.time.advanceMillis(60_000);
-        assertThat(describeTable().findValuesAsText("IndexStatus")).contains("CREATING");
+        assertThat(describeTable().findValuesAsString("IndexStatus")).contains("CREATING");
 
         cluster.isServing = true;
         cluster.time.advanceMillis(60_000);
-        assertThat(describeTable().findValuesAsText("IndexStatus")).containsOnly("ACTIVE");
+        assertThat(describeTable().findValuesAsString("IndexStatus")).containsOnly("ACTIVE");
     }
 
     private JsonNode describeTable() {

@@ -2,13 +2,13 @@ package coterie.dynamodb;
 
 import static coterie.dynamodb.Requests.json;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.Scalar;
 import java.util.List;
 import java.util.Locale;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Generates random requests for one table. About half of them are invalid.
@@ -257,7 +257,7 @@ final class RandomRequests {
     /** dynalite compares the numbers of {@code Expected} as text. */
     private static ObjectNode canonical(ObjectNode value) {
         return value.has("N")
-                ? value.put("N", Scalar.number(value.get("N").asText()).text())
+                ? value.put("N", Scalar.number(value.get("N").asString()).text())
                 : value;
     }
 

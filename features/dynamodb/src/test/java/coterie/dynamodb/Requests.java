@@ -1,19 +1,18 @@
 package coterie.dynamodb;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.metadata.Grant.Role;
 import coterie.dynamodb.operation.TableUse;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.core.json.JsonReadFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Builds requests from JSON with single quotes and unquoted names. Each {@code $} takes an
@@ -21,10 +20,11 @@ import java.util.regex.Pattern;
  */
 public final class Requests {
     private static final ObjectMapper LENIENT =
-            new ObjectMapper()
+            JsonMapper.builder()
                     .enable(
-                            JsonParser.Feature.ALLOW_SINGLE_QUOTES,
-                            JsonParser.Feature.ALLOW_UNQUOTED_FIELD_NAMES);
+                            JsonReadFeature.ALLOW_SINGLE_QUOTES,
+                            JsonReadFeature.ALLOW_UNQUOTED_PROPERTY_NAMES)
+                    .build();
 
     private Requests() {}
 
@@ -35,11 +35,7 @@ public final class Requests {
                         .matcher(template)
                         .replaceAll(_ ->
                                 Matcher.quoteReplacement(remainingArguments.next().toString()));
-        try {
-            return (ObjectNode) LENIENT.readTree(text);
-        } catch (IOException e) {
-            throw new UncheckedIOException(text, e);
-        }
+        return (ObjectNode) LENIENT.readTree(text);
     }
 
     /** A table with the string key {@code id}. */
@@ -111,6 +107,6 @@ public final class Requests {
 
     /** The name of a response's error, or an empty string. */
     public static String errorName(JsonNode response) {
-        return response.path("__type").asText().replaceFirst(".*#", "");
+        return response.path("__type").asString().replaceFirst(".*#", "");
     }
 }

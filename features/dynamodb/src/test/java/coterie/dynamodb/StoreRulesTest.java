@@ -4,9 +4,6 @@ import static coterie.dynamodb.Requests.errorName;
 import static coterie.dynamodb.Requests.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.dynamodb.ScriptedStrongKeys.Access;
 import coterie.dynamodb.ScriptedStrongKeys.Behavior;
 import coterie.dynamodb.table.StorageKeys;
@@ -25,6 +22,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
 
 /**
  * Tests each correctness rule of the store with a scripted order of delays and failures. {@link
@@ -195,7 +195,7 @@ class StoreRulesTest {
                             "PutItem",
                             json(
                                     "{TableName:'sorted', Item:{id:{S:'p'}, sk:{S:$}}}",
-                                    TextNode.valueOf(key)));
+                                    StringNode.valueOf(key)));
                 });
         Map<String, BiPredicate<String, String>> operators =
                 Map.of(
@@ -223,7 +223,7 @@ class StoreRulesTest {
                                                     + " AttributeValueList:[{S:'p'}]}, sk:{ComparisonOperator:'$',"
                                                     + " AttributeValueList:[{S:$}]}}}",
                                             operator,
-                                            TextNode.valueOf(bound));
+                                            StringNode.valueOf(bound));
                             List<String> expected =
                                     stored.stream()
                                             .filter(key -> predicate.test(key, bound))
@@ -236,7 +236,7 @@ class StoreRulesTest {
 
     private List<String> sortKeysOf(ObjectNode query) {
         return cluster.readAllPages("Query", query).stream()
-                .map(item -> item.at("/sk/S").asText())
+                .map(item -> item.at("/sk/S").asString())
                 .toList();
     }
 
@@ -365,7 +365,7 @@ class StoreRulesTest {
         setTimeToLive(false);
         time.advanceMillis(ELEVEN_MINUTES);
         assertThat(scanIndex("g"))
-                .map(item -> item.at("/id/S").asText())
+                .map(item -> item.at("/id/S").asString())
                 .containsExactlyInAnyOrder("six years ago", "milliseconds", "extended");
     }
 
@@ -376,7 +376,7 @@ class StoreRulesTest {
         time.advanceMillis(100);
         cluster.callSuccessfully("PutItem", put("stop", "a"));
         assertThat(readCounter()).isZero();
-        assertThat(response.get().findValuesAsText("Code"))
+        assertThat(response.get().findValuesAsString("Code"))
                 .containsExactly("None", "ConditionalCheckFailed");
     }
 
@@ -386,7 +386,7 @@ class StoreRulesTest {
         Supplier<ObjectNode> response = cluster.sendAsync(1, "TransactWriteItems", transaction());
         time.advanceMillis(100);
         cluster.callSuccessfully("UpdateItem", increment("k"));
-        assertThat(response.get().findValuesAsText("Code"))
+        assertThat(response.get().findValuesAsString("Code"))
                 .containsExactly("TransactionConflict", "None");
     }
 
@@ -400,7 +400,7 @@ class StoreRulesTest {
         time.advanceMillis(100);
         cluster.callSuccessfully("DeleteItem", keyRequest("stop"));
         cluster.callSuccessfully("PutItem", put("k", "a"));
-        assertThat(response.get().findValuesAsText("Code"))
+        assertThat(response.get().findValuesAsString("Code"))
                 .containsExactlyInAnyOrder("None", "ConditionalCheckFailed");
     }
 
@@ -487,7 +487,7 @@ class StoreRulesTest {
         cluster.callSuccessfully("UpdateTable", Requests.addIndex("tbl", "id"));
         assertThat(
                         cluster.callSuccessfully("DescribeTable", tableRequest())
-                                .findValuesAsText("IndexStatus"))
+                                .findValuesAsString("IndexStatus"))
                 .containsExactly("ACTIVE", "CREATING", "CREATING");
         cluster.crash(1);
         time.advanceMillis(30_000);
@@ -586,7 +586,7 @@ class StoreRulesTest {
                 UUID.fromString(
                                 cluster.call("DescribeTable", tableRequest())
                                         .findPath("TableId")
-                                        .asText())
+                                        .asString())
                         .getMostSignificantBits();
         var rollBack = keys.checkpoint();
         cluster.callSuccessfully("PutItem", put("k", "b"));

@@ -4,8 +4,6 @@ import static coterie.dynamodb.Requests.errorName;
 import static coterie.dynamodb.Requests.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.ScriptedStrongKeys.Access;
 import coterie.dynamodb.ScriptedStrongKeys.Behavior;
 import coterie.storage.testkit.VirtualTime;
@@ -14,6 +12,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Tests which items expire when a table's time to live is enabled and disabled. */
 class TimeToLiveTest {
@@ -72,7 +72,7 @@ class TimeToLiveTest {
     private String status() {
         return cluster.callSuccessfully("DescribeTimeToLive", json("{TableName:'tbl'}"))
                 .findPath("TimeToLiveStatus")
-                .asText();
+                .asString();
     }
 
     private String in(long millis) {
@@ -107,7 +107,7 @@ class TimeToLiveTest {
         List<JsonNode> items = cluster.readAllPages("Scan", json("{TableName:'tbl', Limit:1}"));
         assertThat(cluster.readAllPages("Scan", json("{TableName:'tbl', IndexName:'by-g'}")))
                 .containsExactlyInAnyOrderElementsOf(items);
-        return items.stream().map(item -> item.at("/id/S").asText()).sorted().toList();
+        return items.stream().map(item -> item.at("/id/S").asString()).sorted().toList();
     }
 
     @ParameterizedTest
@@ -237,7 +237,7 @@ class TimeToLiveTest {
 
         assertThat(
                         cluster.callSuccessfully("DescribeTable", json("{TableName:'tbl'}"))
-                                .findValuesAsText("ItemCount"))
+                                .findValuesAsString("ItemCount"))
                 .containsExactly("0", "0");
         time.advanceMillis(3_660_000);
         assertThat(cluster.keys.liveKeyCount()).isOne();
@@ -288,7 +288,7 @@ class TimeToLiveTest {
         assertThat(page.path("LastEvaluatedKey")).isEqualTo(json("{id:{S:'k'}, sk:{N:'1'}}"));
         query.set("ExclusiveStartKey", page.get("LastEvaluatedKey"));
         assertThat(cluster.readAllPages("Query", query))
-                .map(item -> item.at("/sk/N").asText())
+                .map(item -> item.at("/sk/N").asString())
                 .containsExactly("3");
     }
 

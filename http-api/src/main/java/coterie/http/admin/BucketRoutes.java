@@ -1,7 +1,5 @@
 package coterie.http.admin;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.BucketProperties.Conflict;
 import coterie.cluster.bucket.BucketProperties.Name;
@@ -30,6 +28,8 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Handles {@code /v1/buckets/{bucket}}: the properties of a bucket, which are part of the cluster
@@ -120,7 +120,7 @@ public final class BucketRoutes {
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
-                    ObjectNode fields = Json.parseObject(body).deepCopy();
+                    ObjectNode fields = Json.parseObject(body).asObject().deepCopy();
                     // A client may send a response back.
                     fields.remove(PARTIAL);
                     BucketProperties values =
@@ -166,11 +166,11 @@ public final class BucketRoutes {
      * stale.
      */
     private JsonNode patchValues(String bucket, JsonNode patch) {
-        ObjectNode values = patch.deepCopy();
+        ObjectNode values = patch.asObject().deepCopy();
         FIELDS.stream().filter(name -> patch.path(name).isNull()).forEach(values::remove);
         if (!patch.has("n")) {
             int n = cluster.metadata().bucket(bucket).n();
-            int needed = Math.max(patch.path("r").asInt(), patch.path("w").asInt());
+            int needed = Math.max(patch.path("r").asInt(0), patch.path("w").asInt(0));
             values.put("n", needed > StoredRecord.MAX_REPLICA_COUNT ? n : Math.max(n, needed));
         }
         return values;
@@ -249,7 +249,7 @@ public final class BucketRoutes {
                 ttl == null
                         ? 0
                         : Expiry.parseTtl(
-                                "ttl", ttl.isTextual() ? ttl.textValue() : ttl.toString());
+                                "ttl", ttl.isString() ? ttl.stringValue() : ttl.toString());
         long feedRetentionMillis = parseFeedRetentionMillis(document.get("changes"));
         JsonNode overwrite = document.path("overwrite");
         if (!overwrite.isMissingNode() && !overwrite.isBoolean()) {
@@ -258,7 +258,7 @@ public final class BucketRoutes {
         try {
             // The random feed id is ignored if the bucket already has a feed.
             return new BucketProperties(replicas, r, w, kind, conflict)
-                    .withOverwrite(overwrite.booleanValue())
+                    .withOverwrite(overwrite.booleanValue(false))
                     .withTtl(ttlMillis)
                     .withFeed(feedRetentionMillis, ThreadLocalRandom.current().nextLong() | 1);
         } catch (IllegalArgumentException e) {
@@ -273,11 +273,11 @@ public final class BucketRoutes {
     }
 
     private static long parseFeedRetentionMillis(@Nullable JsonNode value) {
-        if (value == null || "none".equalsIgnoreCase(value.textValue())) {
+        if (value == null || "none".equalsIgnoreCase(value.stringValue(null))) {
             return 0;
         }
         return Quantities.parseDurationBetween(
-                        value.asText(), MIN_FEED_RETENTION, MAX_FEED_RETENTION)
+                        value.asString(""), MIN_FEED_RETENTION, MAX_FEED_RETENTION)
                 .orElseThrow(() ->
                         Json.invalidField(
                                 "changes", value, "a duration from 1h to 90d, such as 7d, or none"))
@@ -294,7 +294,7 @@ public final class BucketRoutes {
             return new ReplicaCount.Exactly(value.intValue());
         }
         for (ReplicaCount.Symbolic symbolic : ReplicaCount.Symbolic.values()) {
-            if (value.isTextual() && value.textValue().equalsIgnoreCase(Json.enumLabel(symbolic))) {
+            if (value.stringValue("").equalsIgnoreCase(Json.enumLabel(symbolic))) {
                 return symbolic;
             }
         }
@@ -308,7 +308,7 @@ public final class BucketRoutes {
             return defaultValue;
         }
         for (E choice : choices) {
-            if (value.isTextual() && value.textValue().equalsIgnoreCase(Json.enumLabel(choice))) {
+            if (value.stringValue("").equalsIgnoreCase(Json.enumLabel(choice))) {
                 return choice;
             }
         }

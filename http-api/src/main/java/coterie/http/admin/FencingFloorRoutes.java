@@ -1,6 +1,5 @@
 package coterie.http.admin;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.membership.ClusterView;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
@@ -11,6 +10,7 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.RequestRejectedException;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
 /** Handles {@code /v1/cluster/fencing-floor}: the number that all new fencing tokens exceed. */
 public record FencingFloorRoutes(ClusterView cluster, MetadataProposer proposer) {

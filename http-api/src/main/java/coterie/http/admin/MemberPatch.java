@@ -1,6 +1,5 @@
 package coterie.http.admin;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.metadata.Command;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.RequestRejectedException;
@@ -8,6 +7,7 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A request to change a member's weight or zone.

@@ -1,6 +1,5 @@
 package coterie.http.admin;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.membership.ClusterView;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
@@ -33,6 +32,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Handles the endpoints that change the ring: {@code /v1/cluster/members/{id}}, {@code …/cancel},
@@ -527,7 +527,7 @@ public final class MemberRoutes {
         if (body.length > 0 && !Json.parseObject(body).isEmpty()) {
             throw RequestRejectedException.badRequest(
                     "the body has "
-                            + Json.parseObject(body).fieldNames().next()
+                            + Json.parseObject(body).propertyNames().iterator().next()
                             + ", but "
                             + action
                             + " takes none");
@@ -551,12 +551,12 @@ public final class MemberRoutes {
     private RingChange replacement(NodeId id, JsonNode document, boolean force) {
         Json.requireOnlyFields(document, List.of("by"));
         JsonNode by = document.get("by");
-        if (by == null || !by.isTextual()) {
+        if (by == null || !by.isString()) {
             throw Json.invalidField("by", by, "the id of the standby that takes over");
         }
         NodeId standbyId;
         try {
-            standbyId = new NodeId(by.textValue());
+            standbyId = new NodeId(by.stringValue());
         } catch (IllegalArgumentException e) {
             throw RequestRejectedException.badRequest("by is invalid: " + e.getMessage());
         }

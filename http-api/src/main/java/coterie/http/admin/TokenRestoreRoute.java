@@ -1,6 +1,5 @@
 package coterie.http.admin;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.membership.ClusterView;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
@@ -25,6 +24,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Handles {@code POST /v1/tokens}, which adds the credentials of a backup by their hashes. It
@@ -114,10 +114,10 @@ public record TokenRestoreRoute(
     }
 
     private static Credential parseCredential(JsonNode token) {
-        String name = token.path("name").asText();
+        String name = token.path("name").asString("");
         JsonNode hash = token.path("hash");
         try {
-            if (!hash.isTextual() || !HASH.matcher(hash.asText()).matches()) {
+            if (!hash.isString() || !HASH.matcher(hash.asString()).matches()) {
                 throw new IllegalArgumentException("'hash' must be empty, or as in a backup");
             }
             if (name.equals(Authentication.ROOT.name())) {
@@ -125,10 +125,10 @@ public record TokenRestoreRoute(
             }
             return new Credential(
                     name,
-                    hash.asText(),
+                    hash.asString(),
                     token.path("roles")
                             .valueStream()
-                            .map(role -> Grant.parse(role.asText()))
+                            .map(role -> Grant.parse(role.asString("")))
                             .toList());
         } catch (IllegalArgumentException e) {
             throw RequestRejectedException.badRequest(

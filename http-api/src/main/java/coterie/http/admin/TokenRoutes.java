@@ -2,7 +2,6 @@ package coterie.http.admin;
 
 import static coterie.http.protocol.RequestRejectedException.conflict;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.membership.ClusterView;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
@@ -31,6 +30,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Handles {@code /v1/tokens}: access tokens and their roles, which are part of the cluster
@@ -147,7 +147,7 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                     "",
                     body.path("roles")
                             .valueStream()
-                            .map(role -> Grant.parse(role.asText()))
+                            .map(role -> Grant.parse(role.asString("")))
                             .toList());
         } catch (IllegalArgumentException e) {
             throw RequestRejectedException.badRequest(String.valueOf(e.getMessage()));

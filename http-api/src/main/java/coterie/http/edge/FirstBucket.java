@@ -1,12 +1,12 @@
 package coterie.http.edge;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.protocol.Json;
 import coterie.ring.Key;
-import java.io.IOException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Finds the first bucket or table that a JSON body names. A body is parsed only after admission,
@@ -23,25 +23,24 @@ final class FirstBucket {
 
     /** Returns an empty name if the start of the body has no valid one. */
     static String of(byte[] body) {
-        try (JsonParser json =
-                Json.FACTORY.createParser(body, 0, Math.min(body.length, MAX_BYTES))) {
+        try (JsonParser json = Json.parser(body, 0, Math.min(body.length, MAX_BYTES))) {
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
-                String name = token == JsonToken.FIELD_NAME ? nameIn(json) : null;
+                String name = token == JsonToken.PROPERTY_NAME ? nameIn(json) : null;
                 if (name != null) {
                     return isValid(name) ? name : "";
                 }
             }
-        } catch (IOException _) {
+        } catch (JacksonException _) {
             // The body is malformed or was cut off here. The real parser will judge it.
         }
         return "";
     }
 
     /** Enters only the fields that hold requests, because a user's value may have any field. */
-    private static @Nullable String nameIn(JsonParser json) throws IOException {
+    private static @Nullable String nameIn(JsonParser json) {
         return switch (json.currentName()) {
-            case "bucket", "TableName" -> json.nextTextValue();
-            case "RequestItems" -> json.nextToken().isStructStart() ? json.nextFieldName() : null;
+            case "bucket", "TableName" -> json.nextStringValue();
+            case "RequestItems" -> json.nextToken().isStructStart() ? json.nextName() : null;
             case "requests", "TransactItems", "Get", "Put", "Update", "Delete", "ConditionCheck" ->
                     null;
             default -> {

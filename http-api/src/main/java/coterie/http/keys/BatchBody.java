@@ -1,17 +1,17 @@
 package coterie.http.keys;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.keys.body.KeyEntry;
 import coterie.http.keys.body.MapUpdateBody;
 import coterie.http.protocol.ApiOperation;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.RequestRejectedException;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Parses the structure of a batch's requests. Keys, values and contexts are validated later. */
 final class BatchBody {
@@ -46,7 +46,7 @@ final class BatchBody {
      */
     static @Nullable List<Entry> parseIfWellFormed(byte[] body, boolean isNdjson) {
         List<Entry> entries = new ArrayList<>();
-        try (JsonParser parser = Json.FACTORY.createParser(body)) {
+        try (JsonParser parser = Json.parser(body)) {
             BatchSplitter.skipToRequests(parser, isNdjson);
             while (parser.nextToken() == JsonToken.START_OBJECT
                     && entries.size() < BatchRoute.MAX_REQUESTS) {
@@ -61,7 +61,7 @@ final class BatchBody {
                                     && parser.nextToken() == JsonToken.END_OBJECT
                                     && parser.nextToken() == null;
             return isAtEnd && !entries.isEmpty() ? entries : null;
-        } catch (IOException | RequestRejectedException _) {
+        } catch (JacksonException | RequestRejectedException _) {
             return null;
         }
     }
@@ -90,7 +90,7 @@ final class BatchBody {
 
     private static KeyEntry readFields(byte[] body, BatchSplitter.Slice slice) {
         String location = slice.location();
-        try (JsonParser parser = Json.FACTORY.createParser(body, slice.offset(), slice.length())) {
+        try (JsonParser parser = Json.parser(body, slice.offset(), slice.length())) {
             if (parser.currentLocation().getByteOffset() < 0 || parser.nextToken() == null) {
                 throw RequestRejectedException.badRequest(location + " is not JSON in UTF-8");
             }
@@ -99,7 +99,7 @@ final class BatchBody {
                 throw fields.invalid("must be one JSON object, but more follows it");
             }
             return fields;
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw RequestRejectedException.badRequest(
                     location + " cannot be parsed: " + Json.reason(e));
         }

@@ -1,6 +1,5 @@
 package coterie.http.keys;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.cluster.api.WriteOutcome;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
@@ -13,10 +12,9 @@ import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
+import tools.jackson.core.JsonGenerator;
 
 /** Writes the results of a batch, as newline-delimited JSON or as one JSON document. */
 final class BatchResponse implements Subrequests.Sink<KeyResult> {
@@ -74,11 +72,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
                 new StreamedResponse(
                         exchange, isNdjson ? BatchRoute.NDJSON_TYPE : Json.CONTENT_TYPE, onReady);
         this.onEnd = onEnd;
-        try {
-            this.json = Json.FACTORY.createGenerator(part).setRootValueSeparator(null);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        this.json = Json.generator(part);
     }
 
     @Override
@@ -120,27 +114,22 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
 
     /** Buffers a result, and returns the bytes that are due to be sent, if any. */
     private byte[] render(KeyResult result) {
-        try {
-            json.writeRaw(isNdjson ? "" : isFirstResult ? "{\"results\":[" : ",");
-            isFirstResult = false;
-            write(result, json);
-            json.writeRaw(isNdjson ? "\n" : "");
-            long now = System.nanoTime();
-            if (part.size() < FLUSH_THRESHOLD_BYTES
-                    && now - partStartNanos < FLUSH_INTERVAL_NANOS) {
-                return NOTHING;
-            }
-            partStartNanos = now;
-            json.flush();
-            return part.take();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        json.writeRaw(isNdjson ? "" : isFirstResult ? "{\"results\":[" : ",");
+        isFirstResult = false;
+        write(result, json);
+        json.writeRaw(isNdjson ? "\n" : "");
+        long now = System.nanoTime();
+        if (part.size() < FLUSH_THRESHOLD_BYTES && now - partStartNanos < FLUSH_INTERVAL_NANOS) {
+            return NOTHING;
         }
+        partStartNanos = now;
+        json.flush();
+        return part.take();
     }
 
-    private static void write(KeyResult result, JsonGenerator json) throws IOException {
+    private static void write(KeyResult result, JsonGenerator json) {
         json.writeStartObject();
-        json.writeNumberField("status", result.status());
+        json.writeNumberProperty("status", result.status());
         Key key = result.key();
         if (key != null) {
             ObjectDocument.writeKey(key, json);
@@ -148,19 +137,19 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         // The commands stop parsing at the context, so these fields precede it.
         if (result.partialRead() != null) {
             if (result.written() != null) {
-                json.writeBooleanField("partial", true);
+                json.writeBooleanProperty("partial", true);
             }
-            json.writeStringField("partialRead", Json.enumLabel(result.partialRead()));
+            json.writeStringProperty("partialRead", Json.enumLabel(result.partialRead()));
         }
         if (result.context() != null) {
-            json.writeStringField("context", result.context());
+            json.writeStringProperty("context", result.context());
         }
         if (result.expiresAtMillis() != Value.NEVER) {
-            json.writeStringField("expiresAt", Json.formatTime(result.expiresAtMillis()));
+            json.writeStringProperty("expiresAt", Json.formatTime(result.expiresAtMillis()));
         }
         WriteOutcome.Written written = result.written();
         if (written != null && written.siblingCount() > 0) {
-            json.writeNumberField("siblingCount", written.siblingCount());
+            json.writeNumberProperty("siblingCount", written.siblingCount());
         }
         Siblings siblings = result.siblings();
         if (siblings != null) {
@@ -168,7 +157,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         }
         Problem problem = result.problem();
         if (problem != null) {
-            json.writeFieldName("problem");
+            json.writeName("problem");
             json.writeRawValue(new String(problem.toJson(), StandardCharsets.UTF_8));
         }
         json.writeEndObject();
@@ -183,8 +172,6 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         onEnd.run();
         try (json) {
             json.writeRaw(isNdjson ? "" : "]}");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
         response.end(part.toByteArray());
     }

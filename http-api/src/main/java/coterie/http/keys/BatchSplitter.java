@@ -1,14 +1,14 @@
 package coterie.http.keys;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.Problem;
 import coterie.http.protocol.ProblemCode;
 import coterie.http.protocol.RequestRejectedException;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Finds where each request of a batch begins and ends, from brackets and quotes alone. A JSON
@@ -48,17 +48,17 @@ final class BatchSplitter {
     }
 
     private static List<Slice> findSlices(byte[] body, boolean isNdjson) {
-        try (JsonParser parser = Json.FACTORY.createParser(body)) {
+        try (JsonParser parser = Json.parser(body)) {
             skipToRequests(parser, isNdjson);
             BatchSplitter splitter = new BatchSplitter(body, offset(parser));
             return isNdjson ? splitter.splitSequence() : splitter.splitDocument();
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw Json.notJson(e);
         }
     }
 
     /** Moves a new parser to just before the first request. */
-    static void skipToRequests(JsonParser parser, boolean isNdjson) throws IOException {
+    static void skipToRequests(JsonParser parser, boolean isNdjson) {
         // The parser also accepts UTF-16, but then has no byte offsets.
         if (offset(parser) < 0) {
             throw RequestRejectedException.badRequest("the body must be in UTF-8");
@@ -66,7 +66,7 @@ final class BatchSplitter {
         require(
                 isNdjson
                         || (parser.nextToken() == JsonToken.START_OBJECT
-                                && "requests".equals(parser.nextFieldName())
+                                && "requests".equals(parser.nextName())
                                 && parser.nextToken() == JsonToken.START_ARRAY));
     }
 

@@ -1,8 +1,5 @@
 package coterie.http.keys;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.SerializableString;
-import com.fasterxml.jackson.core.io.SerializedString;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.StreamedResponse;
 import coterie.http.edge.Subrequests;
@@ -13,7 +10,6 @@ import coterie.http.protocol.Problem;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -22,6 +18,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.SerializableString;
+import tools.jackson.core.io.SerializedString;
 
 /**
  * Writes the results of a multiplexed batch. Those that are ready together form one frame: a line
@@ -144,21 +143,21 @@ final class MultiplexedResponse implements Subrequests.Sink<KeyResult> {
         return bytes;
     }
 
-    private static void write(Entry entry, JsonGenerator json) throws IOException {
+    private static void write(Entry entry, JsonGenerator json) {
         json.writeStartObject();
-        json.writeFieldName(INDEX);
+        json.writeName(INDEX);
         json.writeNumber(entry.index());
-        json.writeFieldName(STATUS);
+        json.writeName(STATUS);
         json.writeNumber(entry.result().status());
         for (Map.Entry<CharSequence, String> header : entry.result().headers()) {
-            json.writeFieldName(
+            json.writeName(
                     FIELDS.computeIfAbsent(header.getKey().toString(), MultiplexedResponse::field));
             json.writeString(header.getValue());
         }
         if (entry.body() != null) {
-            json.writeFieldName(CONTENT_TYPE);
+            json.writeName(CONTENT_TYPE);
             json.writeString(entry.body().contentType());
-            json.writeFieldName(LENGTH);
+            json.writeName(LENGTH);
             json.writeNumber(entry.body().sizeBytes());
         }
         json.writeEndObject();

@@ -1,20 +1,6 @@
 package coterie.http.protocol;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.core.json.JsonReadFeature;
-import com.fasterxml.jackson.core.util.BufferRecycler;
-import com.fasterxml.jackson.core.util.ByteArrayBuilder;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
@@ -22,22 +8,56 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.ErrorReportConfiguration;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.BufferRecycler;
+import tools.jackson.core.util.ByteArrayBuilder;
+import tools.jackson.core.util.JsonRecyclerPools;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Serializes small JSON documents, and parses and validates JSON text. */
 public final class Json {
 
     public static final String CONTENT_TYPE = "application/json";
 
-    public static final JsonFactory FACTORY =
-            JsonFactory.builder()
-                    .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
-                    .disable(JsonReadFeature.ALLOW_TRAILING_COMMA)
+    private static final int MAX_VALUE_DEPTH = 1_000;
+
+    /** Registers are stored as this factory writes them, so it escapes text as Jackson 2 did. */
+    private static final JsonFactory FACTORY =
+            JsonFactory.builderWithJackson2Defaults()
+                    .recyclerPool(JsonRecyclerPools.threadLocalPool())
+                    .streamReadConstraints(
+                            StreamReadConstraints.builder()
+                                    .maxNestingDepth(MAX_VALUE_DEPTH)
+                                    .maxStringLength(Integer.MAX_VALUE)
+                                    .build())
+                    .streamWriteConstraints(
+                            StreamWriteConstraints.builder()
+                                    .maxNestingDepth(MAX_VALUE_DEPTH)
+                                    .build())
+                    .rootValueSeparator("")
+                    // Without a source, messages have no line and column.
+                    .enable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
+                    .errorReportConfiguration(
+                            ErrorReportConfiguration.builder().maxRawContentLength(0).build())
                     .build();
 
-    private static final JsonMapper MAPPER = JsonMapper.builder(FACTORY).build();
+    private static final JsonMapper MAPPER =
+            JsonMapper.builder(FACTORY).configureForJackson2().build();
 
     /**
      * Limits nesting, because JSON trees are printed and compared recursively. It does not affect
@@ -54,21 +74,17 @@ public final class Json {
     private static final ObjectReader OBJECT_READER =
             new JsonMapper(TREE_FACTORY)
                     .reader()
-                    .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
-    /**
-     * Matches the location in Jackson's error messages, which mentions a parser setting if the
-     * source is not a file.
-     */
+    /** Matches the location in Jackson's error messages, which also describes the source. */
     private static final Pattern SOURCE_LOCATION =
-            Pattern.compile("\\[Source: [^\\]]*; (line: [^\\]]*)]");
+            Pattern.compile("\\[Source: .*?; (line: [^\\]]*)]");
 
     /** The parser's references to its own settings and classes, which no client can change. */
     private static final Pattern PARSER_ADVICE =
             Pattern.compile(
                     "(: enable `| \\(consider enabling `| \\(not recognized as one| \\(bound as `).*"
-                            + "|, from `StreamReadConstraints[^`]*`");
+                            + "|: hexadecimal.*|, from `StreamReadConstraints[^`]*`| \\(`JsonToken[^)]*\\)");
 
     private static final DateTimeFormatter TIME_FORMAT =
             new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
@@ -87,21 +103,27 @@ public final class Json {
         }
     }
 
-    /** Writes one document. */
-    public interface DocumentWriter {
-        void writeTo(JsonGenerator json) throws IOException;
+    public static JsonParser parser(byte[] json) {
+        return parser(json, 0, json.length);
+    }
+
+    public static JsonParser parser(byte[] json, int offset, int length) {
+        return FACTORY.createParser(ObjectReadContext.empty(), json, offset, length);
+    }
+
+    /** Returns a generator that puts nothing between consecutive documents. */
+    public static JsonGenerator generator(OutputStream out) {
+        return FACTORY.createGenerator(ObjectWriteContext.empty(), out);
     }
 
     /** Serializes a document in Jackson's buffers, as {@link #bytes} does. */
-    public static byte[] write(DocumentWriter writer) {
+    public static byte[] write(Consumer<JsonGenerator> writer) {
         BufferRecycler buffers = FACTORY._getBufferRecycler();
         try (ByteArrayBuilder bytes = new ByteArrayBuilder(buffers)) {
-            try (JsonGenerator json = FACTORY.createGenerator(bytes)) {
-                writer.writeTo(json);
+            try (JsonGenerator json = generator(bytes)) {
+                writer.accept(json);
             }
             return bytes.getClearAndRelease();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         } finally {
             buffers.releaseToPool();
         }
@@ -109,11 +131,7 @@ public final class Json {
 
     /** Serializes a document of records, maps, lists, strings and numbers. */
     public static byte[] bytes(Object document) {
-        try {
-            return MAPPER.writeValueAsBytes(document);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return MAPPER.writeValueAsBytes(document);
     }
 
     /**
@@ -125,7 +143,7 @@ public final class Json {
         JsonNode tree;
         try {
             tree = OBJECT_READER.readTree(bytes);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw notJson(e);
         }
         if (!tree.isObject()) {
@@ -146,7 +164,7 @@ public final class Json {
 
     /** Returns a field that must be a string, not blank and without control characters. */
     public static String printableText(JsonNode body, String name, int maxLength) {
-        String text = Objects.requireNonNullElse(body.path(name).textValue(), "");
+        String text = body.path(name).stringValue("");
         if (text.isBlank()
                 || text.length() > maxLength
                 || text.chars().anyMatch(Character::isISOControl)
@@ -172,16 +190,14 @@ public final class Json {
     }
 
     /** The rejection of a body that cannot be parsed. */
-    public static RequestRejectedException notJson(IOException e) {
+    public static RequestRejectedException notJson(JacksonException e) {
         return RequestRejectedException.badRequest("the body is not JSON: " + reason(e));
     }
 
     /** The parser's error message, without Jackson's internals. */
-    public static String reason(IOException e) {
+    public static String reason(JacksonException e) {
         String message =
-                e instanceof JsonProcessingException json
-                        ? json.getOriginalMessage()
-                        : "invalid encoding";
+                e instanceof JacksonIOException ? "invalid encoding" : e.getOriginalMessage();
         return PARSER_ADVICE
                 .matcher(SOURCE_LOCATION.matcher(message).replaceAll("$1"))
                 .replaceAll("");
@@ -192,9 +208,9 @@ public final class Json {
      * and number length.
      */
     public static boolean isValidJson(String text) {
-        try (JsonParser parser = FACTORY.createParser(text)) {
+        try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
             return isOneValue(parser);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             return false;
         }
     }
@@ -205,14 +221,14 @@ public final class Json {
         if (text.length > 1 && (text[0] == 0 || text[1] == 0)) {
             return false;
         }
-        try (JsonParser parser = FACTORY.createParser(text)) {
+        try (JsonParser parser = parser(text)) {
             return isOneValue(parser);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             return false;
         }
     }
 
-    private static boolean isOneValue(JsonParser parser) throws IOException {
+    private static boolean isOneValue(JsonParser parser) {
         if (parser.nextToken() == null) {
             return false;
         }

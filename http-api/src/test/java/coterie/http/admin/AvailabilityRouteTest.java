@@ -2,7 +2,6 @@ package coterie.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.metadata.Command;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Follows each input of the forecast from what the members report to the response. n3 is
@@ -57,12 +57,12 @@ class AvailabilityRouteTest {
                                             "%s %s %s: %s"
                                                     .formatted(
                                                             keys.path("bucket")
-                                                                    .asText(
+                                                                    .asString(
                                                                             keys.get("scope")
-                                                                                    .asText()),
+                                                                                    .asString()),
                                                             kind,
                                                             impact.get("stoppedPercent"),
-                                                            impact.get("reason").asText()));
+                                                            impact.get("reason").asString()));
                                 }
                             }
                         })

@@ -125,7 +125,7 @@ class BackupRoutesTest {
 
             assertThatIOException().isThrownBy(response.body()::readAllBytes);
             String id = response.headers().firstValue(BackupRoutes.ID_HEADER).orElseThrow();
-            assertThat(failureOf(id).json().path("reason").asText())
+            assertThat(failureOf(id).json().path("reason").asString())
                     .isEqualTo("the backup was aborted: the disk is full");
         }
         assertThat(api.request("GET", "/v1/node/backup", PREFER).status()).isEqualTo(200);

@@ -2,7 +2,6 @@ package coterie.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.membership.log.ProposalResult;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
@@ -11,6 +10,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 /** Setting and validating bucket properties. */
 class BucketRoutesTest {
@@ -68,8 +68,8 @@ class BucketRoutesTest {
     void invalidPropertyIsRejectedAndNamedInTheError(String body, String expectedDetail) {
         RawClient.Response response = api.put("/v1/buckets/b", body == null ? "" : body);
         assertThat(response.status()).isEqualTo(400);
-        assertThat(response.json().get("type").asText()).endsWith(":bad-request");
-        assertThat(response.json().get("detail").asText())
+        assertThat(response.json().get("type").asString()).endsWith(":bad-request");
+        assertThat(response.json().get("detail").asString())
                 .contains(expectedDetail)
                 .doesNotContain("StreamReadFeature");
         assertThat(api.request("GET", "/v1/buckets/b").text()).isEqualTo(DEFAULTS);
@@ -88,8 +88,8 @@ class BucketRoutesTest {
     void outOfRangeNumbersAreRejectedAsInvalidQuorum(String body, String expectedDetail) {
         RawClient.Response response = api.put("/v1/buckets/b", body);
         assertThat(response.status()).isEqualTo(400);
-        assertThat(response.json().get("type").asText()).endsWith(":invalid-quorum");
-        assertThat(response.json().get("detail").asText()).contains(expectedDetail);
+        assertThat(response.json().get("type").asString()).endsWith(":invalid-quorum");
+        assertThat(response.json().get("detail").asString()).contains(expectedDetail);
         assertThat(response.json().get("members").asInt()).isEqualTo(4);
     }
 
@@ -105,19 +105,19 @@ class BucketRoutesTest {
     void failedProposalReportsWhetherItMayStillApply() {
         api.store.nextProposalResult = new ProposalResult.NotCommitted("no voter could propose");
         JsonNode notApplied = problem(503);
-        assertThat(notApplied.get("type").asText()).endsWith(":quorum-not-met");
-        assertThat(notApplied.get("outcome").asText()).isEqualTo("not-applied");
+        assertThat(notApplied.get("type").asString()).endsWith(":quorum-not-met");
+        assertThat(notApplied.get("outcome").asString()).isEqualTo("not-applied");
         assertThat(notApplied.get("required").asInt()).isEqualTo(2);
-        assertThat(notApplied.at("/replicas/n3").asText()).isEqualTo("unreachable");
+        assertThat(notApplied.at("/replicas/n3").asString()).isEqualTo("unreachable");
         api.store.nextProposalResult = new ProposalResult.Unknown();
-        assertThat(problem(503).get("outcome").asText()).isEqualTo("unknown");
+        assertThat(problem(503).get("outcome").asString()).isEqualTo("unknown");
         api.store.nextProposalResult =
                 new ProposalResult.Rejected(
                         new RingChangeResult.Rejected(
                                 RingChangeResult.Reason.CONFLICT, "too many"));
         JsonNode rejected = problem(409);
-        assertThat(rejected.get("type").asText()).endsWith(":conflict");
-        assertThat(rejected.get("detail").asText()).isEqualTo("too many");
+        assertThat(rejected.get("type").asString()).endsWith(":conflict");
+        assertThat(rejected.get("detail").asString()).isEqualTo("too many");
     }
 
     private JsonNode problem(int status) {

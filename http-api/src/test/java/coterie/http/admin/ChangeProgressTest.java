@@ -2,7 +2,6 @@ package coterie.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.message.TransferStatus;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.HostPort;
@@ -20,6 +19,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 class ChangeProgressTest {
 
@@ -77,7 +77,7 @@ class ChangeProgressTest {
     }
 
     private List<String> blockerReasons() {
-        return changeDocument().get("waitsFor").findValuesAsText("to");
+        return changeDocument().get("waitsFor").findValuesAsString("to");
     }
 
     @Test
@@ -127,7 +127,7 @@ class ChangeProgressTest {
         store.commit(new Command.Advance(store.metadata().membership().epoch()));
         assertThat(blockerReasons()).containsExactly("copy");
         store.commit(new Command.StepBack(store.metadata().membership().epoch()));
-        assertThat(changeDocument().get("step").asText()).isEqualTo("waiting");
+        assertThat(changeDocument().get("step").asString()).isEqualTo("waiting");
         assertThat(blockerReasons()).containsExactly("copy");
     }
 

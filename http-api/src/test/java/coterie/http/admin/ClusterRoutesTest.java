@@ -2,12 +2,12 @@ package coterie.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** The status endpoints of the cluster and the node. */
 class ClusterRoutesTest {
@@ -27,23 +27,23 @@ class ClusterRoutesTest {
     @Test
     void clusterStatusListsMembersAsThisNodeSeesThem() {
         JsonNode cluster = api.request("GET", "/v1/cluster").json();
-        assertThat(cluster.get("cluster").asText()).matches("[0-9a-f]{16}");
+        assertThat(cluster.get("cluster").asString()).matches("[0-9a-f]{16}");
         assertThat(cluster.get("epoch").asInt()).isEqualTo(1);
         assertThat(cluster.get("partitions").asInt()).isEqualTo(8);
         assertThat(cluster.get("members")).hasSize(4);
-        assertThat(cluster.at("/members/0/zone").asText()).isEqualTo("rack-1");
+        assertThat(cluster.at("/members/0/zone").asString()).isEqualTo("rack-1");
         JsonNode second = cluster.get("members").get(1);
-        assertThat(second.get("id").asText()).isEqualTo("n2");
-        assertThat(second.get("http").asText()).isEqualTo("127.0.0.1:8102");
-        assertThat(second.get("state").asText()).isEqualTo("active");
+        assertThat(second.get("id").asString()).isEqualTo("n2");
+        assertThat(second.get("http").asString()).isEqualTo("127.0.0.1:8102");
+        assertThat(second.get("state").asString()).isEqualTo("active");
         assertThat(second.get("reachable").asBoolean()).isTrue();
         assertThat(second.get("partitions").asInt()).isEqualTo(2);
         assertThat(cluster.at("/members/2/reachable").asBoolean()).isFalse();
         assertThat(cluster.at("/members/2/http").isNull()).isTrue();
         assertThat(cluster.get("transfers")).isEmpty();
-        assertThat(cluster.get("self").asText()).isEqualTo("n1");
+        assertThat(cluster.get("self").asString()).isEqualTo("n1");
         assertThat(cluster.get("formerMembers")).isEmpty();
-        assertThat(cluster.get("leader").asText()).isEqualTo("n2");
+        assertThat(cluster.get("leader").asString()).isEqualTo("n2");
         assertThat(second.get("voter").asBoolean()).isTrue();
         assertThat(cluster.at("/members/3/voter").asBoolean()).isFalse();
     }
@@ -68,7 +68,7 @@ class ClusterRoutesTest {
                 .isEqualTo(400);
         RawClient.Response tooMany =
                 api.request("GET", "/v1/cluster/preference-list?bucket=b&key=k&n=5");
-        assertThat(tooMany.json().get("type").asText()).endsWith("invalid-quorum");
+        assertThat(tooMany.json().get("type").asString()).endsWith("invalid-quorum");
     }
 
     @Test
@@ -82,8 +82,8 @@ class ClusterRoutesTest {
     @Test
     void nodeEndpointReturnsIdVersionAndStatistics() {
         JsonNode node = api.request("GET", "/v1/node").json();
-        assertThat(node.get("id").asText()).isEqualTo("n1");
-        assertThat(node.get("version").asText()).isEqualTo("0.1.0");
+        assertThat(node.get("id").asString()).isEqualTo("n1");
+        assertThat(node.get("version").asString()).isEqualTo("0.1.0");
         assertThat(node.get("uptimeSeconds").asInt()).isEqualTo(42);
         assertThat(node.at("/storage/keys").asInt()).isEqualTo(7);
         assertThat(node.at("/storage/mapSize").asInt()).isEqualTo(65536);

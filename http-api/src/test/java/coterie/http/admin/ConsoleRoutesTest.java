@@ -3,8 +3,6 @@ package coterie.http.admin;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.status.Health;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.http.ApiServer;
@@ -20,6 +18,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The console's static files, and the endpoints that aggregate the members' reports. n3 is
@@ -83,9 +83,9 @@ class ConsoleRoutesTest {
 
         JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
 
-        assertThat(safety.get("verdict").asText()).isEqualTo("degraded");
+        assertThat(safety.get("verdict").asString()).isEqualTo("degraded");
         assertThat(safety.at("/nodes/1/hints/0/oldestAgeSeconds").asInt()).isEqualTo(9);
-        assertThat(safety.at("/nodes/2/state").asText()).isEqualTo("unreachable");
+        assertThat(safety.at("/nodes/2/state").asString()).isEqualTo("unreachable");
         assertThat(safety.at("/partitions/0/missing")).hasToString("[\"n3\"]");
     }
 
@@ -100,10 +100,10 @@ class ConsoleRoutesTest {
 
         JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
 
-        assertThat(safety.get("verdict").asText()).isEqualTo(verdict);
-        assertThat(safety.findValuesAsText("text"))
+        assertThat(safety.get("verdict").asString()).isEqualTo(verdict);
+        assertThat(safety.findValuesAsString("text"))
                 .anyMatch(text -> text.startsWith("n1 has a " + cause + " disk"));
-        assertThat(api.request("GET", "/v1/cluster").json().at("/members/0/health").asText())
+        assertThat(api.request("GET", "/v1/cluster").json().at("/members/0/health").asString())
                 .isEqualTo("disk-" + cause);
         assertThat(api.request("GET", "/metrics").text())
                 .contains(
@@ -117,9 +117,9 @@ class ConsoleRoutesTest {
 
         JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
 
-        assertThat(safety.get("verdict").asText()).isEqualTo("at-risk");
+        assertThat(safety.get("verdict").asString()).isEqualTo("at-risk");
         assertThat(safety.at("/partitions/0/missing")).hasSize(3);
-        assertThat(safety.findValuesAsText("text"))
+        assertThat(safety.findValuesAsString("text"))
                 .contains("n1 has a shard whose disk has failed. Check the disk, and its log.");
     }
 
@@ -188,7 +188,7 @@ class ConsoleRoutesTest {
         JsonNode then = api.request("GET", "/v1/cluster/availability?without=n2").json();
 
         assertThat(now.get("available").asBoolean()).isTrue();
-        assertThat(now.at("/warnings/0").asText())
+        assertThat(now.at("/warnings/0").asString())
                 .isEqualTo(
                         "The failure of any one of n1, n2 would stop reads and writes:"
                                 + " buckets with the default properties.");
@@ -202,7 +202,7 @@ class ConsoleRoutesTest {
 
         JsonNode forecast = api.request("GET", "/v1/cluster/availability").json();
 
-        assertThat(forecast.at("/warnings/0").asText())
+        assertThat(forecast.at("/warnings/0").asString())
                 .startsWith("Writes fail for 100% of the keys, because a running replica is full");
     }
 
@@ -214,7 +214,7 @@ class ConsoleRoutesTest {
 
         assertThat(forecast.get("available").asBoolean()).isFalse();
         assertThat(forecast.at("/keys/0/reads/stoppedPercent").asDouble()).isZero();
-        assertThat(forecast.at("/keys/0/writes/reason").asText())
+        assertThat(forecast.at("/keys/0/writes/reason").asString())
                 .isEqualTo("a running replica is full or still refilling");
     }
 

@@ -3,7 +3,6 @@ package coterie.http.admin;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.membership.log.ProposalResult;
 import coterie.cluster.message.TransferStatus;
 import coterie.cluster.metadata.ClusterVersion;
@@ -22,6 +21,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 /** The endpoints that change the ring. In the fake cluster, n3 is unreachable. */
 class MemberRoutesTest {
@@ -55,20 +55,20 @@ class MemberRoutesTest {
         assertThat(response.status()).isEqualTo(202);
         JsonNode plan = response.json();
         assertThat(plan.get("epoch").asLong()).isEqualTo(2);
-        assertThat(plan.at("/change/kind").asText()).isEqualTo("leave");
-        assertThat(plan.at("/change/member").asText()).isEqualTo("n2");
-        assertThat(plan.get("step").asText()).isEqualTo("begin");
+        assertThat(plan.at("/change/kind").asString()).isEqualTo("leave");
+        assertThat(plan.at("/change/member").asString()).isEqualTo("n2");
+        assertThat(plan.get("step").asString()).isEqualTo("begin");
         assertThat(plan.get("partitionsMoved").asInt()).isEqualTo(2);
         assertThat(plan.get("partitionsMovedAtLeast").asInt()).isEqualTo(2);
         assertThat(plan.get("copies").asInt()).isEqualTo(plan.get("moves").size()).isPositive();
         // This node has 4096 flushed and 1024 unflushed bytes, in 6 of the 8 partitions.
         assertThat(plan.get("estimatedBytes").asLong())
                 .isEqualTo(plan.get("copies").asInt() * (4096L + 1024) / 6);
-        assertThat(plan.at("/moves/0/from").asText()).isEqualTo("n2");
+        assertThat(plan.at("/moves/0/from").asString()).isEqualTo("n2");
         JsonNode cluster = cluster();
-        assertThat(cluster.at("/members/1/state").asText()).isEqualTo("leaving");
-        assertThat(cluster.at("/change/kind").asText()).isEqualTo("leave");
-        assertThat(cluster.at("/change/step").asText()).isEqualTo("begin");
+        assertThat(cluster.at("/members/1/state").asString()).isEqualTo("leaving");
+        assertThat(cluster.at("/change/kind").asString()).isEqualTo("leave");
+        assertThat(cluster.at("/change/step").asString()).isEqualTo("begin");
         assertThat(cluster.at("/change/cancelled").asBoolean()).isFalse();
     }
 
@@ -78,7 +78,7 @@ class MemberRoutesTest {
 
         JsonNode plan = post(N2_PATH + "/leave?dryRun=true").json();
 
-        assertThat(plan.get("step").asText()).isEqualTo("waiting");
+        assertThat(plan.get("step").asString()).isEqualTo("waiting");
         assertThat(plan.get("copies").asInt()).isPositive();
     }
 
@@ -89,7 +89,7 @@ class MemberRoutesTest {
         RawClient.Response response = post(N2_PATH + "/leave?without=n3");
 
         assertThat(response.status()).isEqualTo(409);
-        assertThat(response.json().get("detail").asText()).contains("omit --without");
+        assertThat(response.json().get("detail").asString()).contains("omit --without");
         assertThat(epoch()).isEqualTo(1);
     }
 
@@ -170,8 +170,8 @@ class MemberRoutesTest {
         assertProblem(post(N2_PATH + "/remove?dryRun=true"), 409, "conflict", "n2");
         assertThat(epoch()).isEqualTo(1);
         JsonNode plan = post(N3_PATH + "/remove").json();
-        assertThat(plan.at("/change/kind").asText()).isEqualTo("remove");
-        assertThat(cluster().at("/members/2/state").asText()).isEqualTo("removed");
+        assertThat(plan.at("/change/kind").asString()).isEqualTo("remove");
+        assertThat(cluster().at("/members/2/state").asString()).isEqualTo("removed");
         post("/v1/cluster/cancel");
         assertThat(post(N2_PATH + "/remove?force=true").status()).isEqualTo(202);
     }
@@ -281,7 +281,7 @@ class MemberRoutesTest {
     @Test
     void onlyStandbyCanReplaceMember() {
         join(api, "n5", 0);
-        assertThat(cluster().at("/members/4/state").asText()).isEqualTo("standby");
+        assertThat(cluster().at("/members/4/state").asString()).isEqualTo("standby");
         assertProblem(
                 api.send("POST", N2_PATH + "/replace", "{\"by\":\"n4\"}"),
                 409,
@@ -300,10 +300,10 @@ class MemberRoutesTest {
                 "not-found",
                 "n9");
         JsonNode plan = api.send("POST", N2_PATH + "/replace", "{\"by\":\"n5\"}").json();
-        assertThat(plan.at("/change/by").asText()).isEqualTo("n5");
+        assertThat(plan.at("/change/by").asString()).isEqualTo("n5");
         assertThat(plan.at("/change/dead").asBoolean()).isFalse();
-        plan.get("moves").forEach(move -> assertThat(move.get("to").asText()).isEqualTo("n5"));
-        assertThat(cluster().at("/members/4/state").asText()).isEqualTo("joining");
+        plan.get("moves").forEach(move -> assertThat(move.get("to").asString()).isEqualTo("n5"));
+        assertThat(cluster().at("/members/4/state").asString()).isEqualTo("joining");
         post("/v1/cluster/cancel");
         assertThat(
                         api.send("POST", N3_PATH + "/replace", "{\"by\":\"n5\"}")
@@ -431,9 +431,9 @@ class MemberRoutesTest {
         assertProblem(api.send("PATCH", N2_PATH, "{\"weight\":2}"), 409, "conflict", "in progress");
         RawClient.Response cancelled = post("/v1/cluster/cancel");
         assertThat(cancelled.status()).isEqualTo(202);
-        assertThat(cancelled.json().at("/change/member").asText()).isEqualTo("n2");
+        assertThat(cancelled.json().at("/change/member").asString()).isEqualTo("n2");
         assertThat(cancelled.json().get("cancelled").asBoolean()).isTrue();
-        assertThat(cancelled.json().get("step").asText()).isEqualTo("settled");
+        assertThat(cancelled.json().get("step").asString()).isEqualTo("settled");
         assertProblem(post("/v1/cluster/cancel"), 409, "conflict", "no ring change");
         completeForcedLeave(N2_PATH);
         // Three members remain, and the default N is 3.
@@ -453,7 +453,7 @@ class MemberRoutesTest {
     private void completeForcedLeave(String member) {
         long startEpoch = post(member + "/leave?force=true").json().get("epoch").asLong();
         api.store.commit(new Command.Advance(new Epoch(startEpoch)));
-        assertThat(cluster().at("/change/step").asText()).isEqualTo("switch");
+        assertThat(cluster().at("/change/step").asString()).isEqualTo("switch");
         api.store.commit(new Command.Advance(new Epoch(startEpoch + 1)));
         assertThat(cluster().get("change").isNull()).isTrue();
         assertThat(cluster().toString()).doesNotContain("\"leaving\"");
@@ -464,12 +464,12 @@ class MemberRoutesTest {
         api.store.nextProposalResult = new ProposalResult.NotCommitted("no voter could propose");
         RawClient.Response notApplied = post(N2_PATH + "/leave");
         assertProblem(notApplied, 503, "quorum-not-met", "the ring was not changed");
-        assertThat(notApplied.json().get("outcome").asText()).isEqualTo("not-applied");
+        assertThat(notApplied.json().get("outcome").asString()).isEqualTo("not-applied");
         api.store.nextProposalResult = new ProposalResult.Unknown();
         RawClient.Response unknown = post("/v1/cluster/cancel");
         assertProblem(unknown, 503, "quorum-not-met", "may still take effect");
-        assertThat(unknown.json().get("outcome").asText()).isEqualTo("unknown");
-        assertThat(unknown.json().at("/replicas/n3").asText()).isEqualTo("unreachable");
+        assertThat(unknown.json().get("outcome").asString()).isEqualTo("unknown");
+        assertThat(unknown.json().at("/replicas/n3").asString()).isEqualTo("unreachable");
     }
 
     @Test
@@ -509,7 +509,7 @@ class MemberRoutesTest {
         assertThat(cluster.at("/change/waitsFor").toString())
                 .isEqualTo("[{\"member\":\"n3\",\"to\":\"copy\",\"silentSeconds\":75}]");
         JsonNode ring = api.request("GET", "/v1/cluster/ring").json();
-        assertThat(ring.at("/change/member").asText()).isEqualTo("n2");
+        assertThat(ring.at("/change/member").asString()).isEqualTo("n2");
         assertThat(ring.toString()).contains("writesAlso");
     }
 
@@ -538,8 +538,8 @@ class MemberRoutesTest {
 
         JsonNode plan = api.send("PATCH", twoMembersPath, "{\"weight\":3}").json();
 
-        assertThat(plan.at("/change/member").asText()).isEqualTo("n2,n3");
-        assertThat(cluster().at("/change/parts").findValuesAsText("weight"))
+        assertThat(plan.at("/change/member").asString()).isEqualTo("n2,n3");
+        assertThat(cluster().at("/change/parts").findValuesAsString("weight"))
                 .containsExactly("3", "3");
     }
 

@@ -2,7 +2,6 @@ package coterie.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.status.Lag;
 import coterie.cluster.status.LagReport;
@@ -28,6 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 /** The status endpoints and metrics of hints and anti-entropy repair. */
 class RepairRoutesTest {
@@ -146,7 +146,7 @@ class RepairRoutesTest {
         JsonNode antiEntropy = api.request("GET", "/v1/node").json().get("antiEntropy");
         assertThat(antiEntropy.get("round").asInt()).isEqualTo(6);
         assertThat(antiEntropy.get("trees")).isEqualTo(json("{\"trusted\":1,\"rebuilding\":1}"));
-        assertThat(antiEntropy.get("oldestVerifiedAt").asText())
+        assertThat(antiEntropy.get("oldestVerifiedAt").asString())
                 .isEqualTo("2026-11-21T09:58:30.123Z");
         assertThat(antiEntropy.get("neverVerified").asInt()).isZero();
         assertThat(antiEntropy.get("exchanges").get(1))

@@ -63,7 +63,7 @@ class ReportAccessTest {
     private String createToken(String name, String role, String... authorization) {
         RawClient.Response response =
                 api.put("/v1/tokens/" + name, "{\"roles\":[\"" + role + "\"]}", authorization);
-        return "Authorization: Bearer " + response.json().required("token").asText();
+        return "Authorization: Bearer " + response.json().required("token").asString();
     }
 
     @ParameterizedTest
@@ -110,6 +110,6 @@ class ReportAccessTest {
         return api.request("GET", "/v1/advice?fresh=55&reads=99", token)
                 .json()
                 .path("warning")
-                .asText("");
+                .asString("");
     }
 }

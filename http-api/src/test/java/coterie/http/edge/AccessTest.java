@@ -51,7 +51,7 @@ class AccessTest {
         RawClient.Response response =
                 api.put("/v1/tokens/" + name, "{\"roles\":[\"" + role + "\"]}", authorization);
         assertThat(response.status()).as(response.text()).isEqualTo(200);
-        return "Authorization: Bearer " + response.json().path("token").asText();
+        return "Authorization: Bearer " + response.json().path("token").asString();
     }
 
     @Test
@@ -220,8 +220,8 @@ class AccessTest {
     private String rotate(String name, String authorization) {
         RawClient.Response response =
                 api.request("POST", "/v1/tokens/" + name + "/rotate", authorization);
-        assertThat(response.json().path("name").asText()).as(response.text()).isEqualTo(name);
-        return "Authorization: Bearer " + response.json().path("token").asText();
+        assertThat(response.json().path("name").asString()).as(response.text()).isEqualTo(name);
+        return "Authorization: Bearer " + response.json().path("token").asString();
     }
 
     private List<Integer> statuses(String... tokens) {

@@ -3,7 +3,6 @@ package coterie.http.edge;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.console.UsageReport;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
@@ -15,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Many clients that send requests at the same moment. */
 class BurstTest {
@@ -186,8 +186,8 @@ class BurstTest {
 
         JsonNode slowed = api.request("GET", "/v1/cluster/usage").json().at("/slowed/0");
 
-        assertThat(slowed.path("caller").asText()).isEqualTo("127.0.0.1");
-        assertThat(slowed.path("bucket").asText()).isEqualTo("b");
+        assertThat(slowed.path("caller").asString()).isEqualTo("127.0.0.1");
+        assertThat(slowed.path("bucket").asString()).isEqualTo("b");
         assertThat(slowed.at("/counts/0/failures").asLong()).isPositive().isEqualTo(shed);
     }
 }

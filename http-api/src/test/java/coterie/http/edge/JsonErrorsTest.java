@@ -18,6 +18,7 @@ class JsonErrorsTest {
                         "[NaN]",
                         "[-Infinity]",
                         "[+1]",
+                        "[0x1]",
                         "// a\n{}",
                         "{} {}",
                         "\u001e{}",

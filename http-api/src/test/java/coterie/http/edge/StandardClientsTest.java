@@ -32,7 +32,7 @@ class StandardClientsTest {
                 .json()
                 .get("keys")
                 .valueStream()
-                .map(key -> key.asText())
+                .map(key -> key.asString())
                 .toList();
     }
 

@@ -27,7 +27,7 @@ class AttemptHeaderTest {
         RawClient.Response response = api.put("/v1/kv/b/k", "v", HEADER);
 
         assertThat(response.status()).isEqualTo(409);
-        assertThat(response.json().get("type").asText()).endsWith("conflict");
+        assertThat(response.json().get("type").asString()).endsWith("conflict");
         assertThat(api.store.puts)
                 .extracting(put -> put.options().attempt())
                 .containsExactly(new Attempt(0x9f3c61d2a07b5e48L, 12));

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.PartialRead;
 import coterie.cluster.api.QuorumReceipt;
@@ -42,6 +41,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 class BatchRouteTest {
 
@@ -141,7 +141,7 @@ class BatchRouteTest {
 
         assertThat(results.valueStream().map(result -> result.path("partial").asBoolean()))
                 .containsExactly(true, false);
-        assertThat(results.findValuesAsText("partialRead")).containsExactly(name);
+        assertThat(results.findValuesAsString("partialRead")).containsExactly(name);
     }
 
     @ParameterizedTest
@@ -195,7 +195,7 @@ class BatchRouteTest {
         JsonNode results =
                 sendBatch(List.of(op("get", "a", ""), op("update", "a", ",'clear':['f']")));
 
-        assertThat(results.findValuesAsText("partialRead"))
+        assertThat(results.findValuesAsString("partialRead"))
                 .containsExactly("no-quorum", "some-primaries");
         assertThat(results.findValues("partial")).isEmpty();
     }
@@ -218,11 +218,11 @@ class BatchRouteTest {
         assertThat(api.request("GET", "/v1/kv/b/%C3%BC%20100%25").text())
                 .isEqualTo("{\"a\": 1.10}");
         assertThat(results.get(4).get("siblings")).hasSize(2);
-        assertThat(results.get(6).get("context").asText())
+        assertThat(results.get(6).get("context").asString())
                 .isEqualTo(api.request("GET", "/v1/kv/b/k").requiredHeader("Coterie-Context"));
-        assertThat(results.get(7).at("/problem/type").asText()).endsWith(":not-found");
+        assertThat(results.get(7).at("/problem/type").asString()).endsWith(":not-found");
 
-        String context = results.get(1).get("context").asText();
+        String context = results.get(1).get("context").asString();
         assertThat(
                         statuses(
                                 sendBatch(
@@ -319,7 +319,7 @@ class BatchRouteTest {
                                 op("put", "b", ",'json':1")));
 
         assertThat(statuses(results)).containsExactly(204, 400, 204);
-        assertThat(results.at("/1/problem/detail").asText())
+        assertThat(results.at("/1/problem/detail").asString())
                 .contains("requests[1] in line 1", expectedDetail);
         assertSecondLineFailsAlone(bad, expectedDetail);
     }
@@ -447,13 +447,13 @@ class BatchRouteTest {
                         + api.put("/v1/tokens/root", "{\"roles\":[\"admin\"]}")
                                 .json()
                                 .get("token")
-                                .asText();
+                                .asString();
         String reader =
                 "Authorization: Bearer "
                         + api.put("/v1/tokens/r", "{\"roles\":[\"read:b\"]}", admin)
                                 .json()
                                 .get("token")
-                                .asText();
+                                .asString();
 
         JsonNode results =
                 sendBatch(

@@ -78,7 +78,7 @@ class ChangesRouteTest {
                         api.put("/v1/buckets/b", "{\"changes\":\"24h\"}")
                                 .json()
                                 .path("changes")
-                                .asText())
+                                .asString())
                 .isEqualTo("1d");
         Map.of(
                         "limit=0",
@@ -109,7 +109,7 @@ class ChangesRouteTest {
         api.feeds.outcome = page(1, 2_000);
         assertProblem(api.request("GET", FEED), 400, "2000 shards", "part=1/16");
         api.feeds.outcome = page(1, 70);
-        String cursor = api.request("GET", FEED).json().path("cursor").asText();
+        String cursor = api.request("GET", FEED).json().path("cursor").asString();
         assertThat(api.request("GET", FEED + "?since=x", "Last-Event-ID: " + cursor).status())
                 .isEqualTo(200);
         assertProblem(api.request("GET", FEED + "?prefix=a&since=" + cursor), 400, "prefix");

@@ -2,7 +2,6 @@ package coterie.http.keys;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.TransactionRequest;
 import coterie.cluster.metadata.ClusterVersion;
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests the expiry headers, touches (PATCH requests that change only the expiry) and a bucket's
@@ -63,7 +63,7 @@ class ExpiryRoutesTest {
         assertThat(api.request("GET", key).requiredHeader(EXPIRES))
                 .isEqualTo("2050-01-01T00:00:00.000Z");
 
-        assertThat(api.put("/v1/buckets/b", "{\"ttl\":\"60s\"}").json().path("ttl").asText())
+        assertThat(api.put("/v1/buckets/b", "{\"ttl\":\"60s\"}").json().path("ttl").asString())
                 .isEqualTo("1m");
         assertThat(api.request("PATCH", key, "Coterie-TTL: none").status()).isEqualTo(204);
         RawClient.Response read = api.request("GET", key);
@@ -103,7 +103,7 @@ class ExpiryRoutesTest {
     void aTouchMergesEqualSiblingsAndRejectsDifferentOnes() {
         api.put("/v1/kv/b/k", "v");
         api.put("/v1/kv/b/k", "v", TTL);
-        assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("expiresAt"))
+        assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsString("expiresAt"))
                 .containsExactly(IN_A_MINUTE);
         assertThat(api.request("PATCH", "/v1/kv/b/k", TTL).requiredHeader(EXPIRES))
                 .isEqualTo(IN_A_MINUTE);
@@ -154,7 +154,7 @@ class ExpiryRoutesTest {
         assertThat(
                         api.send("POST", "/v1/snapshot", body.formatted(""))
                                 .json()
-                                .findValuesAsText("expiresAt"))
+                                .findValuesAsString("expiresAt"))
                 .containsExactly(IN_A_MINUTE);
     }
 
@@ -179,6 +179,7 @@ class ExpiryRoutesTest {
         assertThat(results)
                 .extracting(result -> result.path("status").intValue())
                 .containsExactly(204, 400, 400, 200);
-        assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
+        assertThat(results.findValuesAsString("expiresAt"))
+                .containsExactly(IN_A_MINUTE, IN_A_MINUTE);
     }
 }

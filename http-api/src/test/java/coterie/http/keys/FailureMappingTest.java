@@ -65,7 +65,7 @@ class FailureMappingTest {
                 "a lower W may succeed");
         assertThat(write.json().get("required").asInt()).isEqualTo(2);
         assertThat(write.json().get("received").asInt()).isEqualTo(1);
-        assertThat(write.json().get("outcome").asText()).isEqualTo("unknown");
+        assertThat(write.json().get("outcome").asString()).isEqualTo("unknown");
         assertThat(write.json().get("replicas").toString())
                 .isEqualTo("{\"n4(for n1)\":\"ok\",\"n2\":\"timeout\",\"n3\":\"unreachable\"}");
         api.store.nextRead = new Failure.QuorumNotMet(2, 1, reports, Failure.Outcome.NOTHING_DONE);

@@ -74,7 +74,7 @@ class IncrementRoutesTest {
 
         RawClient.Response above = post("{'increment':1,'maximum':5}");
         assertThat(above.status()).isEqualTo(409);
-        assertThat(above.json().get("type").asText()).endsWith(":out-of-range");
+        assertThat(above.json().get("type").asString()).endsWith(":out-of-range");
         assertThat(above.json().get("value").asLong()).isEqualTo(5);
         assertThat(above.text()).contains("'b/k' is 5, and 6 would be above the maximum of 5");
         assertThat(above.header("Coterie-Expires")).startsWith("2099-01-01T");
@@ -106,7 +106,7 @@ class IncrementRoutesTest {
     void invalidIncrementIsRejected(String fields, String detail) {
         for (RawClient.Response response : List.of(post("{" + fields + "}"), transact(fields))) {
             assertThat(response.status()).isEqualTo(400);
-            assertThat(response.json().get("detail").asText()).contains(detail);
+            assertThat(response.json().get("detail").asString()).contains(detail);
         }
         assertThat(strong.requests).isEmpty();
         assertThat(strong.transactions()).isEmpty();
@@ -136,7 +136,7 @@ class IncrementRoutesTest {
                         "Prefer: return=representation");
 
         assertThat(response.status()).isEqualTo(429);
-        assertThat(response.json().get("outcome").asText()).isEqualTo("unknown");
+        assertThat(response.json().get("outcome").asString()).isEqualTo("unknown");
     }
 
     @Test

@@ -125,10 +125,10 @@ class KeyRoutesTest {
         assertThat(siblings.header("Content-Type"))
                 .isEqualTo("application/vnd.coterie.object+json");
         assertThat(siblings.json().get("siblings")).hasSize(2);
-        assertThat(siblings.json().get("context").asText())
+        assertThat(siblings.json().get("context").asString())
                 .isEqualTo(siblings.header("Coterie-Context"));
-        assertThat(siblings.json().at("/siblings/0/text").asText()).isEqualTo("one");
-        assertThat(siblings.json().at("/siblings/0/writtenAt").asText())
+        assertThat(siblings.json().at("/siblings/0/text").asString()).isEqualTo("one");
+        assertThat(siblings.json().at("/siblings/0/writtenAt").asString())
                 .isEqualTo("2026-11-21T10:00:00.123Z");
 
         api.put("/v1/kv/b/s", "both", "Coterie-Context: " + siblings.header("Coterie-Context"));
@@ -162,9 +162,10 @@ class KeyRoutesTest {
     void missingKeyReturns404WithoutContext() {
         RawClient.Response response = api.request("GET", "/v1/kv/b/nothing");
         assertThat(response.status()).isEqualTo(404);
-        assertThat(response.json().get("type").asText()).isEqualTo("urn:coterie:problem:not-found");
-        assertThat(response.json().path("bucket").asText()).isEqualTo("b");
-        assertThat(response.json().path("key").asText()).isEqualTo("nothing");
+        assertThat(response.json().get("type").asString())
+                .isEqualTo("urn:coterie:problem:not-found");
+        assertThat(response.json().path("bucket").asString()).isEqualTo("b");
+        assertThat(response.json().path("key").asString()).isEqualTo("nothing");
         assertThat(response.header("Coterie-Context")).isNull();
     }
 
@@ -182,7 +183,7 @@ class KeyRoutesTest {
         assertThat(api.request("GET", "/v1/kv/keys/a%20b").status()).isEqualTo(404);
         assertThat(api.request("GET", "/v1/kv/keys/A").status()).isEqualTo(404);
         assertThat(api.request("GET", "/v1/kv/keys").json().get("keys"))
-                .extracting(node -> node.asText())
+                .extracting(node -> node.asString())
                 .containsExactly("%2541", "../x", "100%25", "a+b", "a//b", "%FF\u0000");
     }
 
@@ -272,7 +273,7 @@ class KeyRoutesTest {
                 api.request("GET", "/v1/kv/b/form", "Accept: application/vnd.coterie.object+json")
                         .json()
                         .at("/siblings/0");
-        assertThat(sibling.get("contentType").asText()).isEqualTo(contentType);
+        assertThat(sibling.get("contentType").asString()).isEqualTo(contentType);
         StringBuilder forms = new StringBuilder();
         for (String name : new String[] {"json", "text", "base64"}) {
             forms.append(sibling.has(name) ? name : "");
@@ -300,7 +301,7 @@ class KeyRoutesTest {
                 .isEqualTo(200);
         RawClient.Response mismatch = api.request("GET", "/v1/kv/b/cond", "If-Match: \"other\"");
         assertThat(mismatch.status()).isEqualTo(412);
-        assertThat(mismatch.json().get("type").asText())
+        assertThat(mismatch.json().get("type").asString())
                 .isEqualTo("urn:coterie:problem:precondition-failed");
     }
 
@@ -310,7 +311,7 @@ class KeyRoutesTest {
         RawClient.Response rejected =
                 api.request("GET", "/v1/kv/b/hdr", "Coterie-R: one", "Coterie-R: all");
         assertThat(rejected.status()).isEqualTo(400);
-        assertThat(rejected.json().get("detail").asText())
+        assertThat(rejected.json().get("detail").asString())
                 .isEqualTo("Coterie-R is given more than once");
         assertThat(api.store.gets).hasSize(before);
     }

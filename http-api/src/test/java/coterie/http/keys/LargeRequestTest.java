@@ -66,7 +66,7 @@ class LargeRequestTest {
     }
 
     private void assertRenderedByWorker(Supplier<RawClient.Response> request) {
-        assertThat(sendWithin(BYTES, request).json().findPath("base64").asText().length())
+        assertThat(sendWithin(BYTES, request).json().findPath("base64").asString().length())
                 .isEqualTo(BYTES / 3 * 4);
     }
 

@@ -54,11 +54,11 @@ class LockRoutesTest {
         acquire("{\"owner\":\"grüße\",\"ttl\":\"1h\"}");
         RawClient.Response second = acquire("{\"owner\":\"b\",\"wait\":\"1ms\"}");
         assertProblem(second, 409, "locked", "lock 'backup' is held by 'grüße'");
-        assertThat(second.json().get("owner").asText()).isEqualTo("grüße");
+        assertThat(second.json().get("owner").asString()).isEqualTo("grüße");
         release("1");
         assertProblem(renew("{\"token\":1}"), 409, "lost", "lock 'backup'");
         acquire("{\"owner\":\"c\"}");
-        assertThat(renew("{\"token\":1}").json().get("owner").asText()).isEqualTo("c");
+        assertThat(renew("{\"token\":1}").json().get("owner").asString()).isEqualTo("c");
         assertProblem(release("1"), 409, "locked", "'c'");
     }
 
@@ -201,7 +201,7 @@ class LockRoutesTest {
                 "quorum-not-met",
                 "2 replicas must respond, but only 1 did",
                 "nothing was written");
-        assertThat(failed.json().get("outcome").asText()).isEqualTo("not-applied");
+        assertThat(failed.json().get("outcome").asString()).isEqualTo("not-applied");
         strong.nextOutcome = Failure.Overloaded.OVERLOADED;
         assertProblem(renew("{\"token\":1}"), 429, "overloaded");
     }

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.PartialRead;
 import coterie.cluster.api.ReadOutcome;
@@ -40,6 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 class MultiplexedBatchTest {
 
@@ -89,8 +89,8 @@ class MultiplexedBatchTest {
         for (JsonNode entry : new JsonMapper().readTree(line.toByteArray())) {
             Map<String, String> headers = new TreeMap<>();
             entry.forEachEntry((name, value) -> {
-                if (value.isTextual()) {
-                    headers.put(name, value.textValue());
+                if (value.isString()) {
+                    headers.put(name, value.stringValue(null));
                 }
             });
             String body = new String(in.readNBytes(entry.path("length").asInt()), ISO_8859_1);

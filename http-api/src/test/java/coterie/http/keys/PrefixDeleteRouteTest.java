@@ -74,7 +74,7 @@ class PrefixDeleteRouteTest {
         read.run();
 
         assertThat(deleted.join().status()).isEqualTo(200);
-        assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("text"))
+        assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsString("text"))
                 .containsExactly("concurrent");
     }
 
@@ -148,7 +148,7 @@ class PrefixDeleteRouteTest {
 
         int deleted = page.json().get("deleted").intValue();
         assertThat(deleted).isBetween(1, 99);
-        assertThat(page.json().get("next").asText()).isEqualTo("k" + (99 + deleted));
+        assertThat(page.json().get("next").asString()).isEqualTo("k" + (99 + deleted));
     }
 
     @Test

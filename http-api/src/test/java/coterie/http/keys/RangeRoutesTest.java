@@ -82,7 +82,7 @@ class RangeRoutesTest {
             assertThat(
                             api.request("GET", "/v1/kv/b@?values=true&prefix=c/k&" + bounds)
                                     .json()
-                                    .findValuesAsText("key"))
+                                    .findValuesAsString("key"))
                     .as(bounds)
                     .containsExactly("c/k1");
         }

@@ -3,7 +3,6 @@ package coterie.http.keys;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.api.PutRequest;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
@@ -16,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** A failure while building a response affects only that request. */
 class ResponseFailureTest {
@@ -77,7 +77,7 @@ class ResponseFailureTest {
                 JsonNode sibling = response.json().get("siblings").get(0);
                 assertThat(
                                 sibling.has("text")
-                                        ? sibling.get("text").textValue().getBytes(charset)
+                                        ? sibling.get("text").stringValue(null).getBytes(charset)
                                         : sibling.get("base64").binaryValue())
                         .as(type)
                         .isEqualTo(value);

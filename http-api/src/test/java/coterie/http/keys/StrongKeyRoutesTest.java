@@ -95,7 +95,7 @@ class StrongKeyRoutesTest {
         assertThat(deleted.status()).isEqualTo(204);
         assertThat(deleted.requiredHeader("ETag")).isNotEqualTo(written);
         assertProblem(api.request("GET", KEY_PATH), 404, "not-found", "'b/k'");
-        assertThat(api.request("GET", KEY_PATH).json().path("key").asText()).isEqualTo("k");
+        assertThat(api.request("GET", KEY_PATH).json().path("key").asString()).isEqualTo("k");
         RawClient.Response secondDelete = api.request("DELETE", KEY_PATH);
         assertThat(secondDelete.status()).isEqualTo(204);
         assertThat(secondDelete.header("ETag")).isNull();
@@ -110,7 +110,7 @@ class StrongKeyRoutesTest {
         assertThat(api.put(KEY_PATH, "2", "If-Match: " + first).status()).isEqualTo(204);
         RawClient.Response stale = api.put(KEY_PATH, "3", "If-Match: " + first);
         assertProblem(stale, 412, "precondition-failed", "If-Match is " + first, "c0ffee-2");
-        assertThat(stale.json().get("version").asText()).isEqualTo("c0ffee-2");
+        assertThat(stale.json().get("version").asString()).isEqualTo("c0ffee-2");
         assertThat(api.request("DELETE", KEY_PATH, "If-Match: " + first).status()).isEqualTo(412);
         assertThat(api.request("GET", KEY_PATH).text()).isEqualTo("2");
         assertThat(api.request("DELETE", KEY_PATH, "If-Match: " + readEntityTag(KEY_PATH)).status())
@@ -122,7 +122,7 @@ class StrongKeyRoutesTest {
         assertThat(api.put(KEY_PATH, "1", "If-None-Match: *").status()).isEqualTo(204);
         RawClient.Response second = api.put(KEY_PATH, "2", "If-None-Match: *");
         assertProblem(second, 412, "precondition-failed", "If-None-Match is *", "c0ffee-1");
-        assertThat(second.json().get("version").asText()).isEqualTo("c0ffee-1");
+        assertThat(second.json().get("version").asString()).isEqualTo("c0ffee-1");
         assertThat(api.request("DELETE", KEY_PATH, "If-None-Match: *").status()).isEqualTo(412);
         assertThat(api.request("DELETE", "/v1/strong/b/none", "If-None-Match: *").status())
                 .isEqualTo(204);
@@ -145,7 +145,7 @@ class StrongKeyRoutesTest {
         assertThat(api.request("GET", KEY_PATH, "If-Match: W/" + tag).status()).isEqualTo(200);
         RawClient.Response mismatch = api.request("GET", KEY_PATH, "If-Match: \"other\"");
         assertProblem(mismatch, 412, "precondition-failed", "\"other\"", tag);
-        assertThat(mismatch.json().get("version").asText()).isEqualTo("c0ffee-1");
+        assertThat(mismatch.json().get("version").asString()).isEqualTo("c0ffee-1");
         assertThat(api.request("GET", "/v1/strong/b/none", "If-Match: \"x\"").status())
                 .isEqualTo(404);
     }
@@ -194,7 +194,7 @@ class StrongKeyRoutesTest {
         assertThat(api.request("GET", "/v1/strong/keys/a%2F%2fb").text()).isEqualTo("a//b");
         assertThat(api.request("GET", "/v1/strong/keys/A").status()).isEqualTo(404);
         assertThat(api.request("GET", "/v1/strong/keys").json().get("keys"))
-                .extracting(node -> node.asText())
+                .extracting(node -> node.asString())
                 .containsExactly("%2541", "../x", "100%25", "a+b", "a//b", "grüß", "%FF\u0000");
     }
 
@@ -356,9 +356,9 @@ class StrongKeyRoutesTest {
                 "2 replicas must respond",
                 "n2 timed out",
                 "may still take effect");
-        assertThat(write.json().get("outcome").asText()).isEqualTo("unknown");
+        assertThat(write.json().get("outcome").asString()).isEqualTo("unknown");
         strong.nextOutcome = new Failure.QuorumNotMet(2, 1, reports, Failure.Outcome.NOTHING_DONE);
-        assertThat(api.request("DELETE", KEY_PATH).json().get("outcome").asText())
+        assertThat(api.request("DELETE", KEY_PATH).json().get("outcome").asString())
                 .isEqualTo("not-applied");
         strong.nextOutcome = new Failure.QuorumNotMet(2, 1, reports, Failure.Outcome.NOTHING_DONE);
         RawClient.Response read = api.request("GET", KEY_PATH);

@@ -231,7 +231,7 @@ class TransactionRoutesTest {
         assertProblem(responseFor(StrongOutcome.IdInUse.ID_IN_USE), 409, "id-in-use", "'t1'");
         RawClient.Response contended = responseFor(new Failure.Contended(KEY));
         assertProblem(contended, 503, "contended", "'b/k'", "send the same request again");
-        assertThat(contended.json().path("outcome").asText()).isEqualTo("unknown");
+        assertThat(contended.json().path("outcome").asString()).isEqualTo("unknown");
     }
 
     @Test

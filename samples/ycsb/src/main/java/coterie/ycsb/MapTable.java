@@ -68,7 +68,7 @@ final class MapTable extends Table<MapValue> {
     @Override
     Map<String, String> fields(MapValue map) {
         Map<String, String> fields = new HashMap<>();
-        map.registers().forEach((name, value) -> fields.put(name, value.asText()));
+        map.registers().forEach((name, value) -> fields.put(name, value.asString()));
         return fields;
     }
 }

@@ -1,6 +1,5 @@
 package coterie.ycsb;
 
-import com.fasterxml.jackson.core.type.TypeReference;
 import coterie.client.BlockingStrongBucket;
 import coterie.client.Codec;
 import coterie.client.Coterie;
@@ -10,6 +9,7 @@ import coterie.client.Versioned;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.core.type.TypeReference;
 
 /** Strong keys. A record is a JSON object, which an update changes by compare-and-set. */
 final class StrongTable extends Table<Map<String, String>> {

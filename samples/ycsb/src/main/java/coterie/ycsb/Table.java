@@ -2,7 +2,6 @@ package coterie.ycsb;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.BlockingCoterie;
 import coterie.client.Coterie;
 import coterie.client.Range;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 
 /** The records of one bucket, each stored as a {@code T}. */
 abstract class Table<T> {
@@ -95,8 +95,8 @@ abstract class Table<T> {
             int limit = Math.min(count - records.size(), MAX_KEYS_PER_READ) - keys.size();
             if (limit > 0) {
                 JsonNode page = list(after, limit);
-                page.path("keys").forEach(key -> keys.add(key.asText().replace("%25", "%")));
-                after = page.path("next").textValue();
+                page.path("keys").forEach(key -> keys.add(key.asString().replace("%25", "%")));
+                after = page.path("next").stringValue(null);
             }
             if (!keys.isEmpty()) {
                 getAll(keys).forEach(entry -> fieldsOf(entry).ifPresent(records::add));

@@ -1,9 +1,5 @@
 package coterie.server.backup;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.migration.StoredMetadata;
 import coterie.cluster.paxos.PaxosLog;
@@ -34,6 +30,10 @@ import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The backup of one node: a ZIP file with a manifest, the cluster metadata and the rows of each
@@ -48,7 +48,7 @@ public record BackupFile(
     private static final String METADATA_LOG = "agreement";
     private static final String SHARD_PREFIX = "shard-";
     private static final JsonMapper JSON =
-            JsonMapper.builder()
+            JsonMapper.builderWithJackson2Defaults()
                     .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                     .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
                     .build();
@@ -82,7 +82,7 @@ public record BackupFile(
             boolean mayVote,
             long purgeTimeMillis) {
 
-        static Manifest parse(byte[] json) throws IOException {
+        static Manifest parse(byte[] json) {
             ObjectNode fields =
                     JSON.readTree(json) instanceof ObjectNode stored
                             ? stored
@@ -129,7 +129,7 @@ public record BackupFile(
         }
         try {
             byte[] json = readBytes(path, MANIFEST);
-            int format = JSON.readTree(json).path("format").asInt();
+            int format = JSON.readTree(json).path("format").asInt(0);
             if (format != FORMAT) {
                 throw new IOException(
                         "it has format " + format + ", but this version supports format " + FORMAT);
@@ -141,7 +141,7 @@ public record BackupFile(
                     Manifest.parse(json),
                     metadataLog,
                     StoredMetadata.decode(metadataLog.state().toArray()));
-        } catch (IOException | MalformedException e) {
+        } catch (IOException | JacksonException | MalformedException e) {
             throw incompleteBackupError(path, e);
         }
     }
@@ -175,7 +175,7 @@ public record BackupFile(
             zip.closeEntry();
             stream.transferTo(OutputStream.nullOutputStream());
             return manifest;
-        } catch (ZipException | EOFException | JsonProcessingException e) {
+        } catch (ZipException | EOFException | JacksonException e) {
             throw incompleteBackupError("the response", e);
         }
     }
@@ -192,7 +192,7 @@ public record BackupFile(
                 switch (e) {
                     case ZipException _, EOFException _ ->
                             "it is truncated, corrupt or another kind of file";
-                    case JsonProcessingException _ -> "its manifest is corrupt";
+                    case JacksonException _ -> "its manifest is corrupt";
                     case IOException failure -> FileProblem.reason(failure);
                     default -> String.valueOf(e.getMessage());
                 };

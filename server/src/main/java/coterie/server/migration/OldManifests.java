@@ -1,6 +1,6 @@
 package coterie.server.migration;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Reads the manifests of the backups that older releases wrote. */
 public final class OldManifests {
@@ -12,7 +12,7 @@ public final class OldManifests {
                 .put("pause", "")
                 .put("clusterMillis", 0)
                 .put("mayVote", true)
-                .put("purgeTimeMillis", stored.path("takenAtMillis").asLong())
+                .put("purgeTimeMillis", stored.path("takenAtMillis").asLong(0))
                 .properties()
                 .forEach(field -> stored.putIfAbsent(field.getKey(), field.getValue()));
     }

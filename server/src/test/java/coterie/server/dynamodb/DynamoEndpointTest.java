@@ -117,7 +117,7 @@ class DynamoEndpointTest {
     }
 
     private static void assertError(Response response, int status, String name) {
-        assertThat(response.json().path("__type").asText()).contains("#" + name);
+        assertThat(response.json().path("__type").asString()).contains("#" + name);
         assertThat(response.status()).isEqualTo(status);
     }
 
@@ -126,7 +126,7 @@ class DynamoEndpointTest {
                 + server.put("/v1/tokens/" + name, "{\"roles\":[\"admin\"]}")
                         .json()
                         .path("token")
-                        .asText();
+                        .asString();
     }
 
     private static String wronglySigned(String id) {
@@ -447,7 +447,7 @@ class DynamoEndpointTest {
                         api.request("GET", path, createAdminTokenHeader(api, "ops"))
                                 .json()
                                 .path("accessKeyId")
-                                .asText())
+                                .asString())
                 .isEqualTo("ops");
         try (ApiServer serverWithoutKeyFile = start(Secrets.NONE)) {
             assertThat(

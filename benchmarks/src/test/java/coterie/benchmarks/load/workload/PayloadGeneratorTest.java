@@ -3,21 +3,19 @@ package coterie.benchmarks.load.workload;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.ObjectMapper;
 
 class PayloadGeneratorTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 47, 1_024, 600_000})
     void everyJsonValueIsOneDocumentOfTheGivenLength(int length) throws IOException {
-        ObjectMapper json =
-                new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        ObjectMapper json = new ObjectMapper();
         PayloadGenerator values =
                 new PayloadGenerator(PayloadGenerator.Values.json, length, new SplittableRandom(1));
 

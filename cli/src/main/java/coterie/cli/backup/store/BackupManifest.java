@@ -1,7 +1,6 @@
 package coterie.cli.backup.store;
 
 import com.fasterxml.jackson.annotation.JsonValue;
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.transfer.TableDefinition;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Credential;
@@ -10,6 +9,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The contents of {@code backup.json}, which is stored last and thereby completes a backup. The

@@ -4,15 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.migration.OlderManifests;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -21,6 +15,11 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.regex.Pattern;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Encodes and decodes a {@link BackupManifest}. The last field, {@code sha256}, is the digest of
@@ -38,25 +37,20 @@ public final class ManifestJson {
             Pattern.compile("(^|/)\\.{0,2}(/|\\z)|[\\\\:\\p{Cntrl}]");
 
     private static final JsonMapper MAPPER =
-            JsonMapper.builder()
+            JsonMapper.builderWithJackson2Defaults()
                     .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                     .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
-                    .defaultSetterInfo(JsonSetter.Value.construct(Nulls.FAIL, Nulls.FAIL))
+                    .changeDefaultNullHandling(
+                            _ -> JsonSetter.Value.construct(Nulls.FAIL, Nulls.FAIL))
                     .build();
 
     private ManifestJson() {}
 
     static byte[] write(BackupManifest manifest) {
-        try {
-            ObjectNode fields =
-                    MAPPER.<ObjectNode>valueToTree(manifest)
-                            .put(OlderManifests.CHECKS_QUORUMS, true);
-            String json = MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(fields);
-            return withTrailer(
-                    json.substring(0, json.length() - 1).stripTrailing().getBytes(UTF_8));
-        } catch (JsonProcessingException e) {
-            throw new UncheckedIOException(e);
-        }
+        ObjectNode fields =
+                MAPPER.<ObjectNode>valueToTree(manifest).put(OlderManifests.CHECKS_QUORUMS, true);
+        String json = MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(fields);
+        return withTrailer(json.substring(0, json.length() - 1).stripTrailing().getBytes(UTF_8));
     }
 
     /** Completes a JSON object that lacks its closing brace. */
@@ -87,7 +81,7 @@ public final class ManifestJson {
             throw new IOException(
                     name + " is missing: there is no backup at this location, or it did not finish",
                     e);
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw new IOException(name + " is truncated, or is not the manifest of a backup", e);
         }
     }
@@ -95,7 +89,7 @@ public final class ManifestJson {
     private static BackupManifest parse(byte[] json, String name) throws IOException {
         JsonNode tree = MAPPER.readTree(json);
         // A newer format may have another kind of checksum.
-        if (tree.path("format").asInt() > BackupManifest.FORMAT) {
+        if (tree.path("format").asInt(0) > BackupManifest.FORMAT) {
             throw new IOException(
                     "%s has format %s, but this version reads up to format %s; use a newer version"
                             .formatted(name, tree.path("format"), BackupManifest.FORMAT));

@@ -1,6 +1,5 @@
 package coterie.cli.data.lock;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
@@ -10,6 +9,7 @@ import coterie.http.protocol.Json;
 import coterie.text.Quantities;
 import java.time.Duration;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A distributed lock held by this process. The TTL is measured from when the last successful
@@ -115,7 +115,7 @@ final class HeldLock {
         }
         return new Grant(
                 document.path("token").asLong(),
-                Quantities.parseDuration(document.path("ttl").asText()).toNanos(),
+                Quantities.parseDuration(document.path("ttl").asString()).toNanos(),
                 sentNanos);
     }
 

@@ -1,12 +1,10 @@
 package coterie.cli.transfer.lines;
 
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.cli.api.ProblemException;
 import coterie.cli.records.ExportLine;
 import coterie.cli.records.RecordReader.InputRecord;
 import coterie.http.protocol.Json;
 import coterie.text.InvisibleCharacters;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
@@ -15,6 +13,7 @@ import java.time.format.DateTimeParseException;
 import java.time.format.ResolverStyle;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import tools.jackson.core.JsonToken;
 
 /**
  * Reads the time at which each record expires from one of its fields.
@@ -48,7 +47,7 @@ final class ExpiryField {
     }
 
     /** Returns the time as a node formats it, or an empty string if the record has none. */
-    String read(InputRecord record) throws IOException {
+    String read(InputRecord record) {
         ExportLine.Field field = ExportLine.findField(record.json(), name);
         hasReadRecord = true;
         wasFound |= field != null;

@@ -1,6 +1,5 @@
 package coterie.cli.transfer.lines;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
@@ -19,6 +18,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * One parsed record of an import file, which can store itself in a bucket.
@@ -198,7 +198,7 @@ public record ImportedLine(
                 cached = client.bucketProperties(bucket);
                 properties.set(cached);
             }
-            return cached.path(name).asText();
+            return cached.path(name).asString();
         }
 
         /**

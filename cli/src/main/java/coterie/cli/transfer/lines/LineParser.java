@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 
 /** Parses one record of an import file. */
 @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -31,7 +32,7 @@ record LineParser(byte[] bytes, long lineNumber) {
             String text;
             try {
                 text = ExportLine.field(bytes, field);
-            } catch (IOException e) {
+            } catch (JacksonException e) {
                 throw badLine("is not JSON", e);
             }
             if (text == null || (text.isEmpty() && parts.isEmpty())) {

@@ -67,7 +67,7 @@ public final class LineReader {
         }
     }
 
-    private ImportedLine parse(RecordReader.InputRecord record) throws IOException {
+    private ImportedLine parse(RecordReader.InputRecord record) {
         LineParser parser = new LineParser(record.json(), record.line());
         if (keyFields.isEmpty()) {
             return parser.parseDocument();

@@ -2,9 +2,6 @@ package coterie.cli.transfer.lines;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.util.RawValue;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.options.ClientOptions;
@@ -22,6 +19,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.util.RawValue;
 
 /** Replaces the value of a key with an exported map. */
 public final class MapImport {
@@ -68,11 +69,11 @@ public final class MapImport {
     public MapImport(ExportLine.ImportValue map) {
         json = Objects.requireNonNullElse(map.bytes(), new byte[0]);
         expiresAt = map.expires() ? map.expiry() : null;
-        try (JsonParser parser = ExportLine.FACTORY.createParser(json)) {
+        try (JsonParser parser = ExportLine.parser(json)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IOException("it is not a JSON object");
             }
-            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
                 String section = parser.currentName();
                 if (!OPERATION_BY_SECTION.containsKey(section)) {
                     throw new IOException("it has the unknown member '" + section + "'");
@@ -84,7 +85,7 @@ public final class MapImport {
                         new RawValue(new String(sectionJson, UTF_8)));
                 readFields(section, sectionJson);
             }
-        } catch (IOException e) {
+        } catch (IOException | JacksonException e) {
             throw new ProblemException(
                     "bad-line: the map is not valid: "
                             + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
@@ -92,16 +93,16 @@ public final class MapImport {
     }
 
     private void readFields(String section, byte[] sectionJson) throws IOException {
-        try (JsonParser parser = ExportLine.FACTORY.createParser(sectionJson)) {
+        try (JsonParser parser = ExportLine.parser(sectionJson)) {
             if (parser.nextToken() != JsonToken.START_OBJECT && section.equals("counters")) {
                 throw new IOException("its counters are not a JSON object");
             }
             for (JsonToken token = parser.nextToken();
-                    token == JsonToken.FIELD_NAME || token == JsonToken.VALUE_STRING;
+                    token == JsonToken.PROPERTY_NAME || token == JsonToken.VALUE_STRING;
                     token = parser.nextToken()) {
-                String field = parser.getText();
+                String field = parser.getString();
                 fields.add(field);
-                if (token == JsonToken.FIELD_NAME) {
+                if (token == JsonToken.PROPERTY_NAME) {
                     JsonToken value = parser.nextToken();
                     if (section.equals("counters")) {
                         if (value != JsonToken.VALUE_NUMBER_INT) {

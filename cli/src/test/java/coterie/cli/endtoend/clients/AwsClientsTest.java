@@ -14,7 +14,6 @@ import com.amazonaws.services.dynamodbv2.AmazonDynamoDBLockClientOptions;
 import com.amazonaws.services.dynamodbv2.CreateDynamoDBTableOptions;
 import com.amazonaws.services.dynamodbv2.LockItem;
 import com.amazonaws.services.dynamodbv2.model.LockCurrentlyUnavailableException;
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.Setting;
@@ -62,6 +61,7 @@ import software.amazon.awssdk.services.dynamodb.model.ProvisionedThroughput;
 import software.amazon.awssdk.services.dynamodb.model.ReturnValue;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Amazon's own clients against three nodes, with and without access tokens, and with no retries.
@@ -163,7 +163,7 @@ class AwsClientsTest {
                         .withHeader("Authorization", "Bearer " + token)
                         .getJson("/v1/caller/access-key");
         return AwsBasicCredentials.create(
-                pair.path("accessKeyId").asText(), pair.path("secretAccessKey").asText());
+                pair.path("accessKeyId").asString(), pair.path("secretAccessKey").asString());
     }
 
     private static DynamoDbClient client(int node) {

@@ -41,7 +41,7 @@ class ClientFailoverTest {
                     () ->
                             cluster.getJson(0, "/v1/cluster/safety")
                                     .path("verdict")
-                                    .asText()
+                                    .asString()
                                     .equals("safe"));
             for (AtomicInteger round : rounds) {
                 threads.execute(() ->

@@ -3,9 +3,6 @@ package coterie.cli.endtoend.clients;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.client.Codec;
 import coterie.client.Coterie;
@@ -30,6 +27,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Runs the sample {@code device-service} in its three languages on one cluster, through kills and a
@@ -70,7 +70,7 @@ class DeviceServiceTest {
             """;
     private static final String JAVA_DRIVER =
             """
-            import com.fasterxml.jackson.databind.*;
+            import tools.jackson.databind.*;
             void main() throws Exception {
                 Devices devices = new Devices();
                 for (String line; (line = IO.readln()) != null; ) {

@@ -115,7 +115,7 @@ class DirectRoutingTest {
                                 "GET",
                                 "/v1/cluster/preference-list?bucket=" + bucket + "&key=" + key);
                 String first =
-                        client.send(list).join().successful().json().at("/primaries/0").asText();
+                        client.send(list).join().successful().json().at("/primaries/0").asString();
                 Request read = Request.of("GET", "/v1/kv/" + bucket + "/" + key);
                 await(
                         first + " coordinates " + read,

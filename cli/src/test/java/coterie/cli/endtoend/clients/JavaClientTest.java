@@ -432,12 +432,12 @@ class JavaClientTest {
         }
         assertThat(cluster.run(0, "drop", "dropped", "--prefix", "", "--yes").status())
                 .isEqualTo(2);
-        assertThat(cluster.api(0).bucketProperties("dropped").path("w").asText()).isEqualTo("3");
+        assertThat(cluster.api(0).bucketProperties("dropped").path("w").asString()).isEqualTo("3");
 
         assertThat(cluster.run(0, "drop", "dropped", "--yes").assertSuccess())
                 .contains("1 ordinary, 1 strong");
 
-        assertThat(cluster.api(0).bucketProperties("dropped").path("w").asText())
+        assertThat(cluster.api(0).bucketProperties("dropped").path("w").asString())
                 .isEqualTo("quorum");
         assertThat(cluster.run(0, "export", "dropped").assertSuccess()).isEmpty();
         CliResult failed = cluster.run(0, "batch", requests, "--w", "9");

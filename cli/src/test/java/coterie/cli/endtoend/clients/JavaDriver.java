@@ -1,7 +1,5 @@
 package coterie.cli.endtoend.clients;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Batch;
 import coterie.client.Bucket;
 import coterie.client.ChangeFeed;
@@ -51,6 +49,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.JsonNode;
 
 /** Runs the steps of {@code clients/scenarios.txt} with the Java client. */
 final class JavaDriver implements AutoCloseable {
@@ -636,7 +636,7 @@ final class JavaDriver implements AutoCloseable {
     }
 
     private static String retention(CompletableFuture<JsonNode> properties) {
-        return properties.join().path("changes").asText("none");
+        return properties.join().path("changes").asString("none");
     }
 
     private static Map<String, Object> edit(Map<String, Object> object) {

@@ -3,7 +3,6 @@ package coterie.cli.endtoend.clients;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.ring.await.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Makes the calls of one client, several at a time. A call's name is {@code receiver.method}, and
@@ -85,7 +85,7 @@ interface LawDriver extends AutoCloseable {
             for (String line : (Iterable<String>) process.inputReader(UTF_8).lines()::iterator) {
                 if (line.startsWith("[")) {
                     JsonNode pair = PlainHttp.parse(line);
-                    pending.remove(pair.get(0).asText()).complete(pair.get(1));
+                    pending.remove(pair.get(0).asString()).complete(pair.get(1));
                 } else {
                     System.err.println(language + ": " + line);
                 }

@@ -1,6 +1,5 @@
 package coterie.cli.endtoend.clients;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.endtoend.clients.PlainHttp.Message;
 import coterie.cli.endtoend.clients.PlainHttp.Reply;
@@ -16,6 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The key of one case of a law, which the test reads and writes over plain HTTP.
@@ -144,7 +144,7 @@ record LawKey(
                     sibling.has("deleted")
                             ? "deleted"
                             : sibling.required("json")
-                                    + expiry(sibling.path("expiresAt").textValue()));
+                                    + expiry(sibling.path("expiresAt").stringValue(null)));
         }
         return String.join(" and ", siblings.stream().sorted().toList());
     }

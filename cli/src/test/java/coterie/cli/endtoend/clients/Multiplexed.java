@@ -2,11 +2,11 @@ package coterie.cli.endtoend.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.endtoend.clients.PlainHttp.Message;
 import coterie.cli.endtoend.clients.PlainHttp.Reply;
 import io.vertx.core.MultiMap;
 import io.vertx.core.buffer.Buffer;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Shows a multiplexed request with one entry, and its response, as the single ones that they stand
@@ -27,8 +27,8 @@ final class Multiplexed {
         }
         Entry entry = onlyEntry(request.headers(), request.body());
         return new Message(
-                entry.fields().required("method").asText(),
-                entry.fields().required("path").asText(),
+                entry.fields().required("method").asString(),
+                entry.fields().required("path").asString(),
                 entry.headers(),
                 entry.body(),
                 request);
@@ -52,7 +52,7 @@ final class Multiplexed {
         assertThat(entries).hasSize(1);
         MultiMap headers = MultiMap.caseInsensitiveMultiMap().addAll(outerHeaders);
         headers.remove("Content-Type");
-        entries.get(0).forEachEntry((name, value) -> headers.set(name, value.asText()));
+        entries.get(0).forEachEntry((name, value) -> headers.set(name, value.asString()));
         return new Entry(entries.get(0), headers, frame.getBuffer(lineEnd + 1, frame.length()));
     }
 }

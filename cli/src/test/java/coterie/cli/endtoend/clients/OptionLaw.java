@@ -46,7 +46,7 @@ record OptionLaw(LawCluster cluster, StaleFence fence, Call call, String option,
             List<String> fences = new ArrayList<>();
             for (int holder = 0; holder < 2; holder++) {
                 Message acquire = Message.of("POST", "/v1/locks/fence", "{\"owner\":\"ann\"}");
-                String token = node.apply(acquire).requireSuccess().json().path("token").asText();
+                String token = node.apply(acquire).requireSuccess().json().path("token").asString();
                 node.apply(Message.of("DELETE", "/v1/locks/fence?token=" + token)).requireSuccess();
                 fences.add("fence=" + token);
             }

@@ -156,7 +156,7 @@ final class OwnKeysLoad implements AutoCloseable {
 
     private List<String> read(String target) {
         return ResponseJson.parse(api.get(target).requireSuccessOrNotFound().body())
-                .findValuesAsText("text");
+                .findValuesAsString("text");
     }
 
     @Override

@@ -2,8 +2,6 @@ package coterie.cli.endtoend.clients;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.ring.await.Await;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -15,16 +13,17 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Sends each request exactly once, with none of the clients' rules. */
 final class PlainHttp implements AutoCloseable {
 
-    static final ObjectMapper JSON = new ObjectMapper();
+    static final ObjectMapper JSON = JsonMapper.builderWithJackson2Defaults().build();
 
     private static final int MAX_CONNECTIONS = 128;
     private static final Pattern FAILED_ENTRY = Pattern.compile("\"status\":(?!404)[45]");
@@ -115,11 +114,7 @@ final class PlainHttp implements AutoCloseable {
     }
 
     static JsonNode parse(String json) {
-        try {
-            return JSON.readTree(json);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return JSON.readTree(json);
     }
 
     Vertx vertx() {

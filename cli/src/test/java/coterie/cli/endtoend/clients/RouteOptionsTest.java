@@ -4,7 +4,6 @@ import static coterie.cli.endtoend.clients.LawCluster.assertNoViolations;
 import static coterie.cli.endtoend.clients.LawCluster.concurrently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.endtoend.clients.LawKey.Kind;
 import coterie.cli.endtoend.clients.OptionLaw.StaleFence;
 import coterie.cli.endtoend.clients.PlainHttp.Message;
@@ -30,6 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Every option of every route acts, or is rejected with 400. Ordinary keys have N = 2 and R = W =
@@ -113,7 +113,7 @@ class RouteOptionsTest {
                 () ->
                         cluster.getJson(0, "/v1/cluster/safety")
                                 .path("verdict")
-                                .asText()
+                                .asString()
                                 .equals("safe"));
     }
 
@@ -436,7 +436,7 @@ class RouteOptionsTest {
         List<Integer> nodes = new ArrayList<>();
         placement
                 .required("primaries")
-                .forEach(id -> nodes.add(Integer.parseInt(id.asText().substring(1)) - 1));
+                .forEach(id -> nodes.add(Integer.parseInt(id.asString().substring(1)) - 1));
         return nodes;
     }
 

@@ -88,7 +88,8 @@ record RouteSample(String route, String query, Kind kind, String body) {
         if (text.contains("{token}")) {
             Message acquire =
                     Message.of("POST", "/v1/locks/" + lock, "{\"owner\":\"ann\",\"ttl\":\"1h\"}");
-            String token = key.node().apply(acquire).requireSuccess().json().path("token").asText();
+            String token =
+                    key.node().apply(acquire).requireSuccess().json().path("token").asString();
             text = text.replace("{token}", token);
         }
         String[] parts =

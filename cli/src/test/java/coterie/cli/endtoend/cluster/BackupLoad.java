@@ -3,8 +3,6 @@ package coterie.cli.endtoend.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
@@ -25,6 +23,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Clients that each make numbered writes, one after the other. A consistent snapshot therefore has
@@ -151,7 +151,7 @@ final class BackupLoad implements AutoCloseable {
                         .toList();
         assertThat(keys.stream().map(key -> key.path("key").asInt()).sorted())
                 .isEqualTo(IntStream.rangeClosed(1, keys.size()).boxed().toList());
-        assertThat(keys.stream().map(key -> key.at("/siblings/0/expiresAt").asText()))
+        assertThat(keys.stream().map(key -> key.at("/siblings/0/expiresAt").asString()))
                 .allMatch(time -> time.startsWith(EXPIRY.replace("Z", "")));
         return keys.size();
     }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.testkit.EmbeddedCluster;
@@ -30,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Damages the files of one, two or all three nodes at once, and checks that they heal without harm.
@@ -130,7 +130,7 @@ class DamagedDiskTest {
                         read(cluster.api(0), "/v1/cluster/safety")
                                 .as(JsonNode.class)
                                 .path("verdict")
-                                .asText()
+                                .asString()
                                 .equals("safe"));
     }
 
@@ -211,7 +211,7 @@ class DamagedDiskTest {
         expected.forEach((path, value) -> checkRead(api, path, value));
         for (String bucket : BUCKETS) {
             assertThat(read(api, bucket).as(JsonNode.class).path("keys"))
-                    .map(key -> bucket + "/" + key.asText())
+                    .map(key -> bucket + "/" + key.asString())
                     .containsExactlyInAnyOrderElementsOf(
                             expected.keySet().stream()
                                     .filter(path ->

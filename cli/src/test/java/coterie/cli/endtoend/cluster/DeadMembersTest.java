@@ -29,7 +29,11 @@ class DeadMembersTest {
             await(
                     "all five members are voters",
                     () ->
-                            cluster.api(0).getJson("/v1/cluster").findValuesAsText("voter").stream()
+                            cluster
+                                    .api(0)
+                                    .getJson("/v1/cluster")
+                                    .findValuesAsString("voter")
+                                    .stream()
                                     .allMatch("true"::equals));
             cluster.kill(3);
             cluster.kill(4);

@@ -189,7 +189,7 @@ class DisasterDrillTest {
                                             "DescribeTable",
                                             DynamoClient.object().put("TableName", stage))
                                     .findPath("IndexStatus")
-                                    .asText()
+                                    .asString()
                                     .equals("ACTIVE"));
             assertThat(TestTables.countItems(cluster.client(node), stage)).isEqualTo(KEYS);
         }

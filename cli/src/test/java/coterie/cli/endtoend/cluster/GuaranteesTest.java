@@ -4,7 +4,6 @@ import static coterie.cli.testkit.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.CounterLoad;
@@ -26,6 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Checks the main guarantees with what simulations lack: LMDB, sockets, HTTP and several threads.
@@ -159,10 +159,10 @@ class GuaranteesTest {
                 "the cluster is safe and has no hints",
                 () -> {
                     JsonNode safety = node.getJson("/v1/cluster/safety");
-                    safety.path("reasons").findValuesAsText("text").stream()
+                    safety.path("reasons").findValuesAsString("text").stream()
                             .filter(reasons::add)
                             .forEach(System.err::println);
-                    return safety.path("verdict").asText().equals("safe")
+                    return safety.path("verdict").asString().equals("safe")
                             && safety.required("nodes")
                                     .valueStream()
                                     .allMatch(member -> member.path("hints").isEmpty());
@@ -184,7 +184,7 @@ class GuaranteesTest {
         Map<String, Set<String>> contents = new TreeMap<>();
         for (String bucket : List.of("load", "sessions", "counters")) {
             for (JsonNode key : allReplicas.getJson("/v1/kv/" + bucket).required("keys")) {
-                String path = "/v1/siblings/" + bucket + "/" + key.asText();
+                String path = "/v1/siblings/" + bucket + "/" + key.asString();
                 contents.put(
                         path,
                         allReplicas
@@ -200,7 +200,7 @@ class GuaranteesTest {
         }
         for (String bucket : List.of("load", "bank")) {
             for (JsonNode key : node.getJson("/v1/strong/" + bucket).required("keys")) {
-                String path = "/v1/strong/" + bucket + "/" + key.asText();
+                String path = "/v1/strong/" + bucket + "/" + key.asString();
                 contents.put(
                         path, Set.of(new String(node.get(path).requireSuccess().body(), UTF_8)));
             }

@@ -2,7 +2,6 @@ package coterie.cli.endtoend.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.monitor.MetricsScrape;
@@ -27,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests nodes whose data directories are copied or lost, or whose addresses change. */
 @Tag("ci")
@@ -195,8 +195,8 @@ class IdentityProcessesTest {
 
     private boolean isActive(int portIndex, String id) {
         for (JsonNode member : document(portIndex, "/v1/cluster").path("members")) {
-            if (member.path("id").asText().equals(id)) {
-                return member.path("state").asText().equals("active");
+            if (member.path("id").asString().equals(id)) {
+                return member.path("state").asString().equals("active");
             }
         }
         return false;
@@ -305,7 +305,7 @@ class IdentityProcessesTest {
                         "folder "
                                 + document(0, "/v1/cluster")
                                         .at("/members/2/takeover/replaced/0")
-                                        .asText()
+                                        .asString()
                                 + "\n");
 
         assertReplaced(launch("old", "n3", 2, contact));

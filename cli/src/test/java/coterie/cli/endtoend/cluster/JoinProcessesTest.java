@@ -4,7 +4,6 @@ import static coterie.cli.testkit.PartitionableCluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
@@ -14,6 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Nodes that join a running cluster, each in a process of its own. */
 @Tag("ci")
@@ -34,8 +34,8 @@ class JoinProcessesTest {
     /** Returns a member's state as the node reports it, or an empty string for a non-member. */
     private static String memberState(PartitionableCluster cluster, int node, String memberId) {
         for (JsonNode member : cluster.getJson(node, "/v1/cluster").path("members")) {
-            if (member.path("id").asText().equals(memberId)) {
-                return member.path("state").asText();
+            if (member.path("id").asString().equals(memberId)) {
+                return member.path("state").asString();
             }
         }
         return "";

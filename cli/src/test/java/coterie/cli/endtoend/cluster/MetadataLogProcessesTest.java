@@ -3,7 +3,6 @@ package coterie.cli.endtoend.cluster;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.PartitionableCluster;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests the replication of cluster metadata between node processes. */
 @Tag("ci")
@@ -65,9 +65,9 @@ class MetadataLogProcessesTest {
 
     private static boolean listsLeaderVotersAndAddresses(PartitionableCluster cluster) {
         JsonNode document = cluster.getJson(2, "/v1/cluster");
-        boolean isComplete = document.path("leader").isTextual();
+        boolean isComplete = document.path("leader").isString();
         for (JsonNode member : document.path("members")) {
-            isComplete &= member.path("voter").asBoolean() && member.path("http").isTextual();
+            isComplete &= member.path("voter").asBoolean() && member.path("http").isString();
         }
         return isComplete;
     }

@@ -244,7 +244,7 @@ final class MixedWorkload {
 
     /** A feed keeps tombstones for at least an hour, so its key does not change. */
     private static void feedsAndWatches(ApiClient node, String id) {
-        String cursor = node.getJson("/v1/changes/fed?since=now").required("cursor").asText();
+        String cursor = node.getJson("/v1/changes/fed?since=now").required("cursor").asString();
         send(node, "PUT /v1/kv/fed/key", id, "Coterie-Overwrite", "true");
         send(node, "GET /v1/changes/fed?wait=1s&since=" + cursor, "");
         node.get("/v1/kv/plain/" + id + "?wait=10ms").requireSuccessOrNotFound();

@@ -3,7 +3,6 @@ package coterie.cli.endtoend.cluster;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.CliResult;
@@ -35,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** Porcupine, a checker that we did not write, judges the histories of real nodes. */
 @Tag("long")
@@ -226,11 +226,11 @@ class PorcupineTest {
             long value = event.path("value").asLong();
             Call call = calls.remove(id);
             if (call == null) {
-                String key = event.required("key").asText();
+                String key = event.required("key").asString();
                 calls.put(
                         id,
                         new Call(
-                                event.required("setting").asText(),
+                                event.required("setting").asString(),
                                 key,
                                 value,
                                 acknowledgedByKey.getOrDefault(key, 0L)));
@@ -238,7 +238,7 @@ class PorcupineTest {
                 if (value < call.acknowledgedBefore()) {
                     staleSettings.add(call.setting());
                 }
-            } else if (event.required("event").asText().equals("ok")) {
+            } else if (event.required("event").asString().equals("ok")) {
                 acknowledgedByKey.put(call.key(), call.value());
                 writesBySetting.merge(call.setting(), 1, Integer::sum);
             }

@@ -37,7 +37,7 @@ class ReadinessTest {
                 assertThat(requireNonNull(cluster.process(node)).nextLine()).startsWith("ready ");
                 assertThat(put(cluster, node).status()).isEqualTo(204);
                 assertThat(cluster.client(node).get(KEY).status()).isIn(200, 300);
-                assertThat(cluster.getJson(node, "/v1/buckets/b").path("quorum").asText())
+                assertThat(cluster.getJson(node, "/v1/buckets/b").path("quorum").asString())
                         .isEqualTo("strict");
             }
         }

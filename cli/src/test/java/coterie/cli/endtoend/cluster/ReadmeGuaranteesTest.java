@@ -319,7 +319,7 @@ class ReadmeGuaranteesTest {
         while (!cluster.api(N1)
                 .getJson(query + ++keyCount)
                 .at("/fallbacks/0")
-                .asText()
+                .asString()
                 .equals("n" + (fallback + 1))) {
             assertThat(keyCount).as("keys tried").isLessThan(100_000);
         }

@@ -114,7 +114,7 @@ class RegionProceduresTest {
                 () ->
                         cluster.getJson(node, "/v1/cluster/safety")
                                 .path("verdict")
-                                .asText()
+                                .asString()
                                 .equals("safe"));
     }
 

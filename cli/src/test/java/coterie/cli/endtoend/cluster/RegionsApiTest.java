@@ -4,7 +4,6 @@ import static coterie.cli.testkit.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** The API and the commands on two regions: n1 to n3 in home, and n4 to n6 in east. */
 @Tag("ci")
@@ -54,7 +54,7 @@ class RegionsApiTest {
                         cluster.api(EAST)
                                 .getJson("/v1/cluster/safety")
                                 .path("verdict")
-                                .asText()
+                                .asString()
                                 .equals("safe"));
         for (int node = 0; node < 6; node++) {
             ApiClient api = cluster.api(node);
@@ -72,7 +72,7 @@ class RegionsApiTest {
     }
 
     private static List<String> texts(JsonNode array) {
-        return array.valueStream().map(JsonNode::asText).toList();
+        return array.valueStream().map(JsonNode::asString).toList();
     }
 
     @Test
@@ -151,7 +151,7 @@ class RegionsApiTest {
                         "{\"quorum\":\"local\"}".getBytes(UTF_8))
                 .requireSuccess();
 
-        assertThat(cluster.api(EAST).bucketProperties("near").path("quorum").asText())
+        assertThat(cluster.api(EAST).bucketProperties("near").path("quorum").asString())
                 .isEqualTo("local");
         assertThat(cluster.run(EAST, "get", "near", "k", "--session", "--quorum", "local").err())
                 .contains("Coterie-Quorum is 'local'");

@@ -3,7 +3,6 @@ package coterie.cli.endtoend.cluster;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.PartitionableCluster;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +17,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests that replicas in real processes converge after crashes, network partitions and disk loss.
@@ -125,7 +125,7 @@ class RepairProcessesTest {
             cluster.kill(2);
             write(cluster.client(0), "during", writes);
             JsonNode hints = cluster.getJson(0, "/v1/hints").path("targets");
-            assertThat(hints.findValuesAsText("target")).containsExactly("n3");
+            assertThat(hints.findValuesAsString("target")).containsExactly("n3");
             cluster.start(2);
             await("all hints are delivered", () -> hasNoHints(cluster, 0, 1));
             inParallel(
@@ -181,7 +181,7 @@ class RepairProcessesTest {
                                 0, "/v1/cluster/preference-list?bucket=repair&n=3&key=k" + key);
                 List<String> replicas = new ArrayList<>();
                 for (JsonNode primary : list.path("primaries")) {
-                    int node = Integer.parseInt(primary.asText().substring(1)) - 1;
+                    int node = Integer.parseInt(primary.asString().substring(1)) - 1;
                     replicas.add(readReplica(cluster, node, key));
                 }
                 assertThat(replicas.getFirst()).contains("\"left" + key, "\"right" + key);

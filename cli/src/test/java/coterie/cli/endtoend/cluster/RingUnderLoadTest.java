@@ -3,7 +3,6 @@ package coterie.cli.endtoend.cluster;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.testkit.PartitionableCluster;
 import java.nio.file.Path;
 import java.util.Map;
@@ -12,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Changes the ring of node processes while clients continuously read and write with strict quorums
@@ -53,7 +53,7 @@ class RingUnderLoadTest {
                     status.path("change").isMissingNode() || status.path("change").isNull();
             int active = 0;
             for (JsonNode member : status.path("members")) {
-                active += member.path("state").asText().equals("active") ? 1 : 0;
+                active += member.path("state").asString().equals("active") ? 1 : 0;
             }
             if (!isDone
                     || active != expectedMemberCount

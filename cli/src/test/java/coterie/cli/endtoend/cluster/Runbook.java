@@ -174,7 +174,7 @@ final class Runbook implements AutoCloseable {
                         api().status().change() == null
                                 && api().getJson("/v1/cluster/safety")
                                         .path("verdict")
-                                        .asText()
+                                        .asString()
                                         .equals("safe"));
     }
 

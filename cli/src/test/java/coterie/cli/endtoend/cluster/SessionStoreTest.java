@@ -2,9 +2,6 @@ package coterie.cli.endtoend.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.monitor.MetricsScrape;
@@ -32,6 +29,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Runs a session store at half of the machine's write rate, for several retention periods. Every
@@ -158,8 +158,8 @@ class SessionStoreTest {
                 results.valueStream()
                         .limit(BATCH_SESSIONS / 2)
                         .map(put ->
-                                request("delete", put.path("key").asText())
-                                        .put("context", put.path("context").asText()))
+                                request("delete", put.path("key").asString())
+                                        .put("context", put.path("context").asString()))
                         .toList());
         return nanos;
     }

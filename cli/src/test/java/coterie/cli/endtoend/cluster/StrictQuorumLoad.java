@@ -2,7 +2,6 @@ package coterie.cli.endtoend.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.LoadGate;
 import coterie.cli.testkit.PartitionableCluster;
@@ -27,6 +26,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.TestReporter;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Clients that read and write continuously with strict quorums (N = 3, W = 2, R = 2), and check
@@ -262,7 +262,7 @@ final class StrictQuorumLoad implements AutoCloseable {
         }
         long max = 0;
         for (JsonNode sibling : ResponseJson.parse(bytes(response)).path("siblings")) {
-            max = Math.max(max, Long.parseLong(sibling.path("text").asText()));
+            max = Math.max(max, Long.parseLong(sibling.path("text").asString()));
         }
         return max;
     }

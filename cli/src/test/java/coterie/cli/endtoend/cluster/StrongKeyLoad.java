@@ -132,12 +132,14 @@ final class StrongKeyLoad implements AutoCloseable {
             case 412 ->
                     new StrongOutcome.ConditionFailed(
                             Version.parse(
-                                    ResponseJson.parse(response.body()).path("version").asText()));
+                                    ResponseJson.parse(response.body())
+                                            .path("version")
+                                            .asString()));
             case 429, 503 ->
                     failure(
                             ResponseJson.parse(response.body())
                                     .path("outcome")
-                                    .asText()
+                                    .asString()
                                     .equals("unknown"));
             default -> throw new AssertionError(new String(response.body(), UTF_8));
         };

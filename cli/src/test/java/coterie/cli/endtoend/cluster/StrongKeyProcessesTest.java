@@ -4,7 +4,6 @@ import static coterie.cli.testkit.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.CliResult;
@@ -19,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests strong keys, transactions and locks on node processes that are killed, paused and
@@ -159,7 +159,7 @@ class StrongKeyProcessesTest {
             await(
                     "the cluster has a unique id",
                     () -> cluster.getJson(0, "/v1/node").path("uptimeSeconds").asInt() > 10);
-            String id = cluster.getJson(0, "/v1/cluster").path("cluster").asText();
+            String id = cluster.getJson(0, "/v1/cluster").path("cluster").asString();
             IntStream.range(0, NODES).forEach(cluster::kill);
             assertThat(
                             CliResult.run(
@@ -184,7 +184,7 @@ class StrongKeyProcessesTest {
                     0,
                     "accept-loss",
                     "--epoch",
-                    cluster.getJson(0, "/v1/cluster").path("epoch").asText());
+                    cluster.getJson(0, "/v1/cluster").path("epoch").asString());
 
             await(
                     "n3 is gone",

@@ -3,7 +3,6 @@ package coterie.cli.endtoend.cluster;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.NodeUnderTest;
@@ -14,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests initial members that run as separate processes in different zones. */
 @Tag("long")
@@ -51,7 +51,7 @@ class ZonesProcessesTest {
     private List<String> zones(int node) {
         List<String> zones = new ArrayList<>();
         for (JsonNode member : cluster(node).path("members")) {
-            zones.add(member.path("zone").asText());
+            zones.add(member.path("zone").asString());
         }
         return zones;
     }

@@ -2,7 +2,6 @@ package coterie.cli.endtoend.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.NodeUnderTest;
@@ -24,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.Keys;
+import tools.jackson.databind.JsonNode;
 
 /** The console's views, in a real browser on a real cluster. */
 @Tag("ci")
@@ -200,7 +200,7 @@ class ConsoleTest extends ConsoleFixture {
                 + placement
                         .get("primaries")
                         .valueStream()
-                        .map(JsonNode::asText)
+                        .map(JsonNode::asString)
                         .collect(Collectors.joining(" "));
     }
 
@@ -268,7 +268,7 @@ class ConsoleTest extends ConsoleFixture {
                 .filter(key ->
                         preferenceList("coterie-trial", key)
                                 .at("/primaries/0")
-                                .asText()
+                                .asString()
                                 .equals("n1"))
                 .findFirst()
                 .orElseThrow();
@@ -295,8 +295,8 @@ class ConsoleTest extends ConsoleFixture {
     void deadNodeAppearsInTrialSafetyAndLoadViewsUntilRestarted() throws Exception {
         String key = keyOfFirstNode("tea-");
         JsonNode placement = preferenceList("coterie-trial", key);
-        String dead = placement.at("/primaries/1").asText();
-        String fallback = placement.at("/fallbacks/0").asText();
+        String dead = placement.at("/primaries/1").asString();
+        String fallback = placement.at("/fallbacks/0").asString();
         open("try");
         browser.type("Key", key);
         browser.choose("Write quorum (W)", "3");

@@ -3,9 +3,6 @@ package coterie.cli.endtoend.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.Main;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
@@ -30,6 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Takes the manual's screenshots of a demonstration cluster: {@code dev} with the sample data and
@@ -122,19 +122,19 @@ class ScreenshotsTest {
         DynamoClient dynamo = new DynamoClient(api);
         dynamo.call("CreateTable", TABLE);
         for (JsonNode city : cities) {
-            if (city.path("country").asText().matches("CH|IE")) {
+            if (city.path("country").asString().matches("CH|IE")) {
                 ObjectNode request =
                         JsonNodeFactory.instance.objectNode().put("TableName", "cities-by-country");
                 ObjectNode item = request.putObject("Item");
                 city.forEachEntry((name, value) ->
-                        item.putObject(name).put(value.isNumber() ? "N" : "S", value.asText()));
+                        item.putObject(name).put(value.isNumber() ? "N" : "S", value.asString()));
                 dynamo.call("PutItem", request.toString());
             }
         }
     }
 
     private static void visit(ApiClient client, JsonNode city) {
-        String id = city.path("id").asText();
+        String id = city.path("id").asString();
         client.get("/v1/kv/cities/" + id);
         client.get("/v1/kv/carts/bob");
         put(client, "kv/last-viewed/" + id, city.path("name").toString());

@@ -4,7 +4,6 @@ import static coterie.cli.testkit.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.InterruptingProxy;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
@@ -24,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** What {@code status --without} and {@code staleness} say about a real cluster of five. */
 class ChoosingQuorumsEndToEndTest {
@@ -113,7 +113,7 @@ class ChoosingQuorumsEndToEndTest {
                     "both are down",
                     () -> api(node).getJson("/v1/cluster/availability").get("down").size() == 2);
             for (JsonNode row : forecast.get("keys")) {
-                String name = row.get(row.get("bucket").isNull() ? "scope" : "bucket").asText();
+                String name = row.get(row.get("bucket").isNull() ? "scope" : "bucket").asString();
                 List<Double> expected =
                         List.of(
                                 row.at("/reads/stoppedPercent").asDouble(),

@@ -109,7 +109,7 @@ class CounterProcessesTest {
                     .contains("\"json\":1000", "expiresAt");
             var page = cluster.client(2).get(FEED + "start").json();
             assertThat(page.path("events").toString()).contains("\"json\":1000");
-            cursor = page.path("cursor").asText();
+            cursor = page.path("cursor").asString();
             run(cluster.url(0), "backup-all", backup);
         }
         try (EmbeddedCluster restored =

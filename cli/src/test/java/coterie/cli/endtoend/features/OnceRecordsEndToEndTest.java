@@ -51,7 +51,7 @@ class OnceRecordsEndToEndTest {
         return cluster.api(0)
                 .withHeader(
                         "Authorization",
-                        "Bearer " + created.requireSuccess().json().path("token").asText());
+                        "Bearer " + created.requireSuccess().json().path("token").asString());
     }
 
     private static ApiClient.ApiResponse send(
@@ -168,14 +168,14 @@ class OnceRecordsEndToEndTest {
                 send(payroll, "POST", "/v1/locks/payroll", "{\"owner\":\"a\"}")
                         .json()
                         .path("token")
-                        .asText();
+                        .asString();
         update(payroll.withHeader("Coterie-Fence", "payroll=" + token), "payroll", 6, "v")
                 .requireSuccess();
         String other =
                 send(admin, "POST", "/v1/locks/other", "{\"owner\":\"a\"}")
                         .json()
                         .path("token")
-                        .asText();
+                        .asString();
         ApiClient otherHolder = admin.withHeader("Coterie-Fence", "other=" + other);
 
         assertThat(otherHolder.get("/v1/strong/payroll/k6").status()).isEqualTo(409);

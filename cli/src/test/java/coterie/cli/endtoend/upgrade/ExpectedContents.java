@@ -3,12 +3,6 @@ package coterie.cli.endtoend.upgrade;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectWriter;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.PartitionableCluster;
@@ -23,17 +17,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.core.util.MinimalPrettyPrinter;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Compares a running cluster with the {@code expected.json} that comes with a release's data. */
 final class ExpectedContents {
 
     /** The file has digests of JSON in this form: ASCII only, and a space after each separator. */
     private static final ObjectWriter CANONICAL_JSON_WRITER =
-            JsonMapper.builder()
+            JsonMapper.builderWithJackson2Defaults()
                     .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
                     .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
                     .build()
-                    .writer(new SpacedPrinter());
+                    .writer()
+                    .with(new SpacedPrinter());
 
     private static final Map<String, String> ALL_SIBLINGS =
             Map.of("Accept", ApiClient.OBJECT_DOCUMENT_TYPE, "Coterie-R", "all");
@@ -66,7 +67,7 @@ final class ExpectedContents {
         }
         JsonNode bucket = ResponseJson.parse(send("GET", "/v1/buckets/lww", Map.of(), null).body());
         assertThat(bucket.path("n").asInt()).isEqualTo(2);
-        assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
+        assertThat(bucket.path("conflict").asString()).isEqualTo("last-write-wins");
     }
 
     /**
@@ -77,11 +78,11 @@ final class ExpectedContents {
         for (Map.Entry<String, JsonNode> key : expected.required("versions").properties()) {
             assertThat(send("GET", key.getKey(), Map.of(), null).etag())
                     .as(key.getKey())
-                    .isEqualTo(key.getValue().asText());
+                    .isEqualTo(key.getValue().asString());
         }
 
         Map<String, String> reader =
-                Map.of("Authorization", "Bearer " + expected.required("token").asText());
+                Map.of("Authorization", "Bearer " + expected.required("token").asString());
         assertThat(send("GET", "/v1/kv/notes/one", reader, null).status()).isEqualTo(200);
         assertThat(send("PUT", "/v1/kv/notes/one", reader, "x").status()).isEqualTo(403);
 
@@ -93,7 +94,7 @@ final class ExpectedContents {
                 .isGreaterThan(2);
 
         Map<String, String> context =
-                Map.of("Coterie-Context", expected.required("context").asText());
+                Map.of("Coterie-Context", expected.required("context").asString());
         assertThat(send("PUT", "/v1/kv/notes/two", context, "merged").status()).isEqualTo(204);
         assertThat(digests("/v1/kv/notes/two")).hasSize(1);
     }
@@ -143,24 +144,24 @@ final class ExpectedContents {
     }
 
     private static List<String> texts(JsonNode array) {
-        return array.valueStream().map(JsonNode::asText).toList();
+        return array.valueStream().map(JsonNode::asString).toList();
     }
 
     private static final class SpacedPrinter extends MinimalPrettyPrinter {
         private static final long serialVersionUID = 1;
 
         @Override
-        public void writeObjectFieldValueSeparator(JsonGenerator out) throws IOException {
+        public void writeObjectNameValueSeparator(JsonGenerator out) {
             out.writeRaw(": ");
         }
 
         @Override
-        public void writeObjectEntrySeparator(JsonGenerator out) throws IOException {
+        public void writeObjectEntrySeparator(JsonGenerator out) {
             out.writeRaw(", ");
         }
 
         @Override
-        public void writeArrayValueSeparator(JsonGenerator out) throws IOException {
+        public void writeArrayValueSeparator(JsonGenerator out) {
             out.writeRaw(", ");
         }
     }

@@ -89,7 +89,7 @@ class MigrationTest {
         assertThat(withoutN3.err()).contains("now has version 0.10", "[n3]");
 
         cluster.startAll();
-        assertThat(admin(2).getJson("/v1/cluster/upgrade").required("clusterVersion").asText())
+        assertThat(admin(2).getJson("/v1/cluster/upgrade").required("clusterVersion").asString())
                 .isEqualTo("0.10");
         await("the upgrade is final", () -> run(2, "upgrade", "--finalize").status() == 0);
         assertAllData();

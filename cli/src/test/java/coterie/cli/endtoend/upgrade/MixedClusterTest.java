@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.linesOf;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.endtoend.features.FeedEndToEndTest;
 import coterie.cli.testkit.CliResult;
@@ -37,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Nodes of the last release and of this build in one cluster, as during a rolling upgrade. */
 @Tag("long")
@@ -126,7 +126,7 @@ class MixedClusterTest {
                                     .contains(
                                             cluster.getJson(0, "/v1/cluster")
                                                     .path("leader")
-                                                    .asText()));
+                                                    .asString()));
             cluster.awaitNotReady(0, "n3 runs a release before 0.10");
 
             for (int node : List.of(0, 1)) {
@@ -224,7 +224,7 @@ class MixedClusterTest {
                     () ->
                             cluster.getJson(node, "/v1/cluster/safety")
                                     .path("verdict")
-                                    .asText()
+                                    .asString()
                                     .equals("safe"));
         }
     }
@@ -303,7 +303,7 @@ class MixedClusterTest {
     }
 
     private static String version(PartitionableCluster cluster, int node) {
-        return cluster.getJson(node, "/v1/node").required("version").asText();
+        return cluster.getJson(node, "/v1/node").required("version").asString();
     }
 
     private void restart(
@@ -321,7 +321,7 @@ class MixedClusterTest {
     private static int activeMembers(PartitionableCluster cluster, int node) {
         int active = 0;
         for (JsonNode member : cluster.getJson(node, "/v1/cluster").path("members")) {
-            active += member.path("state").asText().equals("active") ? 1 : 0;
+            active += member.path("state").asString().equals("active") ? 1 : 0;
         }
         return active;
     }

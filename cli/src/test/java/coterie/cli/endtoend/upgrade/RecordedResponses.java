@@ -4,10 +4,6 @@ import static coterie.cli.testkit.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import java.io.IOException;
@@ -24,6 +20,10 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Repeats the requests in a release's {@code expected.json}, and compares the responses, which may
@@ -53,7 +53,7 @@ final class RecordedResponses {
 
     /** Opens only the release's test data. */
     String adminToken() {
-        return recorded.required("admin token").asText();
+        return recorded.required("admin token").asString();
     }
 
     void useAdminToken() {
@@ -95,7 +95,7 @@ final class RecordedResponses {
      */
     void assertSameAfterImport(String section) {
         for (JsonNode entry : entries(section)) {
-            if (!entry.at("/0/1").asText().equals("/")) {
+            if (!entry.at("/0/1").asString().equals("/")) {
                 assertResponse(entry, VERSION_FIELDS);
             }
         }
@@ -123,11 +123,11 @@ final class RecordedResponses {
     void assertBucketPropertiesAreKept() {
         JsonNode tuned = get("/v1/buckets/tuned", Map.of());
         assertThat(tuned.path("r")).hasToString("1");
-        assertThat(tuned.path("quorum").asText()).as("with R + W = N").isEqualTo("sloppy");
+        assertThat(tuned.path("quorum").asString()).as("with R + W = N").isEqualTo("sloppy");
         assertThat(List.of("plain", "available", "exact", "latest"))
-                .map(bucket -> get("/v1/buckets/" + bucket, Map.of()).path("quorum").asText())
+                .map(bucket -> get("/v1/buckets/" + bucket, Map.of()).path("quorum").asString())
                 .containsOnly("strict");
-        assertThat(get("/v1/buckets/latest", Map.of()).path("conflict").asText())
+        assertThat(get("/v1/buckets/latest", Map.of()).path("conflict").asString())
                 .isEqualTo("last-write-wins");
     }
 
@@ -153,7 +153,7 @@ final class RecordedResponses {
     void assertHintedWritesAreKept(String section) {
         assertThat(entries(section))
                 .isNotEmpty()
-                .allSatisfy(path -> assertValue(path.asText(), Map.of(), "hinted"));
+                .allSatisfy(path -> assertValue(path.asString(), Map.of(), "hinted"));
     }
 
     /** Requires the data of 0.10.0, whose counters have request ids and removals. */
@@ -163,7 +163,7 @@ final class RecordedResponses {
         assertScanMatches("index", "{\"TableName\":\"orders\",\"IndexName\":\"by-state\"}");
         assertThat(dynamoDb("DescribeTimeToLive", "{\"TableName\":\"orders\"}"))
                 .isEqualTo(entries("tables/time to live/1"));
-        assertThat(get("/v1/buckets/available", all).path("quorum").asText()).isEqualTo("sloppy");
+        assertThat(get("/v1/buckets/available", all).path("quorum").asString()).isEqualTo("sloppy");
         entries("counts")
                 .forEachEntry((key, count) -> {
                     String path = "/v1/kv/pages/" + key;
@@ -192,7 +192,7 @@ final class RecordedResponses {
 
     void assertContextWorks() {
         String path = "/v1/kv/plain/edited";
-        String context = entries("context").asText();
+        String context = entries("context").asString();
         Map<String, String> headers =
                 Map.of("Coterie-Context", context, "Coterie-R", "all", "Coterie-W", "all");
         call(1, "PUT", path, headers, "\"new\"").requireSuccess();
@@ -202,12 +202,12 @@ final class RecordedResponses {
     /** The feed's cursor expires 90 days after it was recorded. */
     void assertCursorWorks() {
         if (Instant.now().getEpochSecond() < entries("cursor expires").asLong()) {
-            assertThat(liveKeysInFeed("exact", entries("cursor").asText())).contains("later");
+            assertThat(liveKeysInFeed("exact", entries("cursor").asString())).contains("later");
         }
     }
 
     private void assertValue(String path, Map<String, String> headers, String value) {
-        assertThat(get(path, headers).textValue()).as(path).isEqualTo(value);
+        assertThat(get(path, headers).stringValue(null)).as(path).isEqualTo(value);
     }
 
     /** Requires the data of 0.3.0. */
@@ -228,7 +228,7 @@ final class RecordedResponses {
         assertThat(updateTwice("folded", increment).at("/counters/c0").asInt()).isEqualTo(41);
         assertThat(updateTwice("blocks", increment).at("/counters/c0").asInt()).isEqualTo(104);
         assertThat(updateTwice("large", "{\"remove\":{\"tags\":[\"t0100\"]}}").at("/sets/tags"))
-                .map(JsonNode::asText)
+                .map(JsonNode::asString)
                 .contains("t0101")
                 .doesNotContain("t0100");
         assertChangeFeedListsLiveKeys();
@@ -241,15 +241,15 @@ final class RecordedResponses {
     void assertOverwritesExpiringMapsAndChangeFeedWork() {
         Map<String, String> all = Map.of("Coterie-R", "all", "Coterie-W", "all");
         call(1, "PUT", "/v1/kv/profiles/ann", all, "\"later\"").requireSuccess();
-        assertThat(get("/v1/kv/profiles/ann", all).asText()).isEqualTo("later");
+        assertThat(get("/v1/kv/profiles/ann", all).asString()).isEqualTo("later");
 
         String increment = "{\"increment\":{\"visits\":1}}";
         assertThat(updateTwice("renewed", increment)).hasToString("{\"counters\":{\"visits\":3}}");
         assertThat(updateTwice("expired", increment)).hasToString("{\"counters\":{\"visits\":1}}");
         String expiry = "/siblings/0/expiresAt";
-        assertThat(get("/v1/siblings/pages/renewed", all).at(expiry).textValue())
+        assertThat(get("/v1/siblings/pages/renewed", all).at(expiry).stringValue(null))
                 .startsWith("2102");
-        assertThat(get("/v1/siblings/pages/expired", all).at(expiry).textValue()).isNull();
+        assertThat(get("/v1/siblings/pages/expired", all).at(expiry).stringValue(null)).isNull();
         assertChangeFeedListsLiveKeys();
     }
 
@@ -290,7 +290,7 @@ final class RecordedResponses {
 
     void assertTakeoversMatch() {
         for (JsonNode member : get("/v1/cluster", Map.of()).required("members")) {
-            JsonNode expected = entries("takeovers").required(member.required("id").asText());
+            JsonNode expected = entries("takeovers").required(member.required("id").asString());
             assertThat(matches(expected, member.path("takeover"), "", Set.of()))
                     .as("%s has the takeover %s", member, expected)
                     .isTrue();
@@ -300,7 +300,7 @@ final class RecordedResponses {
     List<String> keysOnlyInReplacedDirectory() {
         return entries("only in the replaced directory")
                 .valueStream()
-                .map(key -> "cache/" + key.asText())
+                .map(key -> "cache/" + key.asString())
                 .toList();
     }
 
@@ -313,7 +313,7 @@ final class RecordedResponses {
     }
 
     private boolean isSafe() {
-        return safety().required("verdict").asText().equals("safe");
+        return safety().required("verdict").asString().equals("safe");
     }
 
     private JsonNode safety() {
@@ -331,7 +331,7 @@ final class RecordedResponses {
         assertThat(isSafe()).as("the cluster is safe").isFalse();
         for (JsonNode path : entries(section + "/lost")) {
             Map<String, String> timeout = Map.of(ApiClient.TIMEOUT_HEADER, "2000");
-            assertThat(call(1, "GET", path.asText(), timeout, null, Set.of(429)).status())
+            assertThat(call(1, "GET", path.asString(), timeout, null, Set.of(429)).status())
                     .as("%s", path)
                     .isEqualTo(503);
         }
@@ -373,7 +373,7 @@ final class RecordedResponses {
 
     void assertLostKeysAreAbsent(String section) {
         for (JsonNode path : entries(section + "/lost")) {
-            assertThat(call(1, "GET", path.asText(), Map.of(), null).status())
+            assertThat(call(1, "GET", path.asString(), Map.of(), null).status())
                     .as("%s", path)
                     .isEqualTo(404);
         }
@@ -382,12 +382,12 @@ final class RecordedResponses {
     /** Each entry of the section is a path and the SHA-256 of its value. */
     void assertDigestsMatch(String section) throws NoSuchAlgorithmException {
         for (JsonNode entry : entries(section)) {
-            String path = entry.get(0).asText();
+            String path = entry.get(0).asString();
             byte[] value = call(1, "GET", path, Map.of(), null).body();
             assertThat(MessageDigest.getInstance("SHA-256").digest(value))
                     .as(path)
                     .asHexString()
-                    .isEqualToIgnoringCase(entry.get(1).asText());
+                    .isEqualToIgnoringCase(entry.get(1).asString());
         }
     }
 
@@ -452,8 +452,8 @@ final class RecordedResponses {
                     page.required("events")
                             .valueStream()
                             .filter(event -> !event.path("deleted").asBoolean())
-                            .forEach(event -> live.add(event.required("key").asText()));
-                    cursor.set(page.required("cursor").asText());
+                            .forEach(event -> live.add(event.required("key").asString()));
+                    cursor.set(page.required("cursor").asString());
                     return page.required("caughtUp").asBoolean();
                 });
         return live;
@@ -462,8 +462,8 @@ final class RecordedResponses {
     /** The only response that may change: a sloppy bucket with R + W > N becomes strict. */
     private static boolean becomesStrict(JsonNode entry) {
         JsonNode properties = entry.at("/1/1");
-        return entry.at("/0/1").asText().startsWith("/v1/buckets/")
-                && properties.path("quorum").asText().equals("sloppy")
+        return entry.at("/0/1").asString().startsWith("/v1/buckets/")
+                && properties.path("quorum").asString().equals("sloppy")
                 && ApiClient.quorumsOverlap(properties);
     }
 
@@ -487,10 +487,10 @@ final class RecordedResponses {
     private ApiClient.ApiResponse replay(JsonNode entry) {
         JsonNode request = entry.get(0);
         Map<String, String> headers = new HashMap<>();
-        request.get(3).forEachEntry((name, value) -> headers.put(name, value.asText()));
+        request.get(3).forEachEntry((name, value) -> headers.put(name, value.asString()));
         String body = request.hasNonNull(2) ? request.get(2).toString() : null;
         int node = request.path(4).asInt(1);
-        return call(node, request.get(0).asText(), request.get(1).asText(), headers, body);
+        return call(node, request.get(0).asString(), request.get(1).asString(), headers, body);
     }
 
     private static boolean matchesEntry(

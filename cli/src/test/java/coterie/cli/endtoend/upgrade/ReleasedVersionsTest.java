@@ -2,7 +2,6 @@ package coterie.cli.endtoend.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.CliResult;
@@ -39,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests that this build reads the data directories, backups and exports of every released version.
@@ -96,7 +96,7 @@ class ReleasedVersionsTest {
         }
         JsonNode bucket = new ApiClient(urls.get(1)).getJson("/v1/buckets/lww");
         assertThat(bucket.path("n").asInt()).isEqualTo(2);
-        assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
+        assertThat(bucket.path("conflict").asString()).isEqualTo("last-write-wins");
         ApiClient first = new ApiClient(urls.getFirst());
         PartitionableCluster.await(
                 "strong keys are available",
@@ -437,7 +437,7 @@ class ReleasedVersionsTest {
         Map<String, JsonNode> stored = new TreeMap<>();
         for (JsonNode document : exportedDocuments("n3")) {
             if (name(document).startsWith("seats/")) {
-                stored.put(document.required("key").asText(), document.at("/siblings/0/json"));
+                stored.put(document.required("key").asString(), document.at("/siblings/0/json"));
             }
         }
         assertThat(stored).isEqualTo(responses.strongKeys());
@@ -495,8 +495,8 @@ class ReleasedVersionsTest {
         // Until then, the metadata has the addresses at which the directories were recorded.
         Await.until(
                 url + " has registered its new addresses",
-                () -> url.endsWith("//" + member.get().required("http").asText()));
-        return member.get().required("peer").asText();
+                () -> url.endsWith("//" + member.get().required("http").asString()));
+        return member.get().required("peer").asString();
     }
 
     /**
@@ -765,14 +765,14 @@ class ReleasedVersionsTest {
     }
 
     private static String name(JsonNode record) {
-        return record.path("bucket").asText() + "/" + record.path("key").asText();
+        return record.path("bucket").asString() + "/" + record.path("key").asString();
     }
 
     /** Formats a sibling's type and value, with JSON fields sorted by name. */
     private static String describe(JsonNode sibling, String... fields) {
         for (String field : fields) {
             if (sibling.has(field)) {
-                return sibling.path("contentType").asText() + " " + sorted(sibling.get(field));
+                return sibling.path("contentType").asString() + " " + sorted(sibling.get(field));
             }
         }
         return "nothing";

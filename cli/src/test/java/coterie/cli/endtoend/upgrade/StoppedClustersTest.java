@@ -2,7 +2,6 @@ package coterie.cli.endtoend.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
@@ -38,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests that this build continues from the states in which a cluster of release 0.9.0 can stop.
@@ -246,7 +246,7 @@ class StoppedClustersTest {
                         return !cluster.hasNonNull("change")
                                 && cluster.path("dropping").isEmpty()
                                 && cluster.required("members")
-                                        .findValuesAsText("id")
+                                        .findValuesAsString("id")
                                         .equals(expected);
                     });
         }

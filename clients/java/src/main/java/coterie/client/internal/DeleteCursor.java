@@ -1,9 +1,9 @@
 package coterie.client.internal;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Tracks a paged delete: the next page, the deleted keys and the retries left. Not thread-safe. */
 public final class DeleteCursor {
@@ -45,7 +45,7 @@ public final class DeleteCursor {
     public boolean advance(JsonNode page) {
         deletedCount += page.path("deleted").asLong();
         consecutiveFailures = 0;
-        after = page.path("next").textValue();
+        after = page.path("next").stringValue(null);
         return after != null;
     }
 

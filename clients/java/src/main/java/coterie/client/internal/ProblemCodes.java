@@ -1,7 +1,7 @@
 package coterie.client.internal;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 
 /** Reads the code of a problem document. */
 public final class ProblemCodes {
@@ -12,7 +12,7 @@ public final class ProblemCodes {
 
     /** Returns empty for any other document, such as a proxy's error. */
     public static Optional<String> of(JsonNode document) {
-        String type = document.path("type").asText();
+        String type = document.path("type").asString("");
         return type.startsWith(TYPE_PREFIX)
                 ? Optional.of(type.substring(TYPE_PREFIX.length()))
                 : Optional.empty();

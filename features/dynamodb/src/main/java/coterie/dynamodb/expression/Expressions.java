@@ -2,7 +2,6 @@ package coterie.dynamodb.expression;
 
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.dynamodb.expression.Expression.DocumentPath;
 import coterie.dynamodb.value.Item;
 import java.util.ArrayList;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The parsed expressions of a request, or their equivalents from legacy parameters.
@@ -115,7 +115,7 @@ public record Expressions(
         Function<String, ExpressionParser> parser =
                 parameter ->
                         new ExpressionParser(
-                                parameter, request.get(parameter).asText(), placeholders);
+                                parameter, request.get(parameter).asString(), placeholders);
         Update update = null;
         if (requestKind == RequestKind.UPDATE) {
             update =

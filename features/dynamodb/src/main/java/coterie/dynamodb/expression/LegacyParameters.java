@@ -3,7 +3,6 @@ package coterie.dynamodb.expression;
 import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.dynamodb.expression.Expression.Call;
 import coterie.dynamodb.expression.Expression.DocumentPath;
 import coterie.dynamodb.expression.Expression.Literal;
@@ -17,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Converts the parameters that predate expressions into expression trees. */
 final class LegacyParameters {
@@ -36,8 +36,8 @@ final class LegacyParameters {
         checkCount("AttributesToGet", names.size());
         PathTree tree = new PathTree();
         for (JsonNode name : names) {
-            if (tree.add(path(name.asText())) != null) {
-                throw invalidParameter("Duplicate value in attribute name: {}", name.asText());
+            if (tree.add(path(name.asString())) != null) {
+                throw invalidParameter("Duplicate value in attribute name: {}", name.asString());
             }
         }
         return tree;
@@ -51,7 +51,7 @@ final class LegacyParameters {
     }
 
     private static Update.Action action(JsonNode update) {
-        String action = update.path("Action").asText("PUT");
+        String action = update.path("Action").asString("PUT");
         Update.Kind kind = action.equals("PUT") ? Update.Kind.SET : Update.Kind.valueOf(action);
         if (!update.has("Value")) {
             if (kind != Update.Kind.DELETE) {
@@ -95,7 +95,8 @@ final class LegacyParameters {
         return terms.isEmpty()
                 ? null
                 : new Call(
-                        Operator.valueOf(request.path("ConditionalOperator").asText("AND")), terms);
+                        Operator.valueOf(request.path("ConditionalOperator").asString("AND")),
+                        terms);
     }
 
     private static Call expectation(String name, JsonNode term) {
@@ -104,7 +105,7 @@ final class LegacyParameters {
             throw invalidFor(name, "Value and AttributeValueList cannot be used together");
         }
         if (term.has(OPERATOR)) {
-            String operator = term.get(OPERATOR).asText();
+            String operator = term.get(OPERATOR).asString();
             if (term.has("Exists")) {
                 throw invalidFor(name, "Exists and ComparisonOperator cannot be used together");
             }
@@ -136,7 +137,7 @@ final class LegacyParameters {
     }
 
     static Call comparison(String name, JsonNode term) {
-        String operator = term.path(OPERATOR).asText("EQ");
+        String operator = term.path(OPERATOR).asString("EQ");
         List<AttributeValue> values =
                 term.has("Value")
                         ? List.of(Parameters.value(term.get("Value")))

@@ -2,7 +2,6 @@ package coterie.dynamodb.expression;
 
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.value.AttributeValue;
 import coterie.dynamodb.value.DynamoException;
@@ -11,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** The {@code #names} and {@code :values} of a request, each of which its expressions must use. */
 final class Placeholders {
@@ -29,10 +29,10 @@ final class Placeholders {
         values = checkKeys(request, VALUES, ':');
         long bytes = 0;
         for (Map.Entry<String, JsonNode> name : names.properties()) {
-            if (name.getValue().asText().isEmpty()) {
+            if (name.getValue().asString().isEmpty()) {
                 throw invalidValue(NAMES, "Empty attribute name", name.getKey());
             }
-            bytes += name.getValue().asText().length();
+            bytes += name.getValue().asString().length();
         }
         for (Map.Entry<String, JsonNode> value : values.properties()) {
             try {
@@ -80,7 +80,7 @@ final class Placeholders {
 
     @Nullable String name(String placeholder) {
         used.add(placeholder);
-        return names.path(placeholder).textValue();
+        return names.path(placeholder).stringValue(null);
     }
 
     @Nullable AttributeValue value(String placeholder) {

@@ -3,8 +3,6 @@ package coterie.dynamodb.operation;
 import static coterie.dynamodb.value.DynamoException.validation;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.metadata.Grant.Role;
 import coterie.dynamodb.expression.Expressions;
 import coterie.dynamodb.request.Parameters;
@@ -23,6 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * {@code BatchGetItem} and {@code BatchWriteItem}. The whole batch is checked before any part runs,
@@ -164,7 +164,7 @@ final class BatchOperation {
         return WriteAction.parse(
                 write.has("PutRequest") ? WriteAction.Kind.PUT : WriteAction.Kind.DELETE,
                 tableName,
-                write.elements().next());
+                write.iterator().next());
     }
 
     /**

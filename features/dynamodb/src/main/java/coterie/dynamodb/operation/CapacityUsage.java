@@ -1,7 +1,5 @@
 package coterie.dynamodb.operation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.store.Mutation;
 import coterie.dynamodb.table.Index;
 import coterie.dynamodb.table.Table;
@@ -14,6 +12,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Computes the {@code ConsumedCapacity} and {@code ItemCollectionMetrics} of a response, if the
@@ -33,8 +33,8 @@ final class CapacityUsage {
     private final Map<String, Set<Item>> collections = new LinkedHashMap<>();
 
     CapacityUsage(JsonNode request) {
-        detailLevel = request.path("ReturnConsumedCapacity").asText("NONE");
-        wantsMetrics = request.path("ReturnItemCollectionMetrics").asText().equals("SIZE");
+        detailLevel = request.path("ReturnConsumedCapacity").asString("NONE");
+        wantsMetrics = request.path("ReturnItemCollectionMetrics").asString().equals("SIZE");
         isTransaction = request.has("TransactItems");
         hasOneTable = request.has("TableName");
     }

@@ -2,7 +2,6 @@ package coterie.dynamodb.operation;
 
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.metadata.Grant.Role;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.store.Futures;
@@ -22,6 +21,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /**
  * One request in progress.
@@ -81,12 +81,15 @@ public record Invocation(
 
     /** The {@code TableName} as it was sent. */
     String tableName() {
-        return request.path("TableName").asText();
+        return request.path("TableName").asString();
     }
 
     CompletableFuture<Table> authorizeAndLoadTable(Role role) {
         return store.catalog()
-                .get(scope, authorize(role, tableName()), request.path("IndexName").textValue());
+                .get(
+                        scope,
+                        authorize(role, tableName()),
+                        request.path("IndexName").stringValue(null));
     }
 
     /** Loads several tables, and returns a lookup by these names. */

@@ -1,8 +1,8 @@
 package coterie.dynamodb.operation;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.metadata.Grant.Role;
 import java.util.concurrent.CompletableFuture;
+import tools.jackson.databind.node.ObjectNode;
 
 /** {@code GetItem}, {@code PutItem}, {@code UpdateItem} and {@code DeleteItem}. */
 final class ItemOperations {

@@ -1,6 +1,5 @@
 package coterie.dynamodb.operation;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.expression.Expressions;
 import coterie.dynamodb.request.Shape;
 import coterie.dynamodb.request.Shapes;
@@ -12,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The supported operations. */
 public final class Operations {

@@ -4,9 +4,6 @@ import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.metadata.Grant.Role;
 import coterie.dynamodb.expression.Expression.DocumentPath;
 import coterie.dynamodb.expression.Expressions;
@@ -24,6 +21,9 @@ import coterie.ring.Key;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** {@code Query} and {@code Scan}. */
 final class PageOperation {
@@ -51,7 +51,7 @@ final class PageOperation {
         }
         checkSegment(request);
         this.expressions = Expressions.parse(request, requestKind);
-        this.select = request.path("Select").asText();
+        this.select = request.path("Select").asString();
         checkSelect();
     }
 
@@ -100,7 +100,7 @@ final class PageOperation {
 
     private CompletableFuture<ObjectNode> read(Table table) {
         Index index =
-                request.has("IndexName") ? index(table, request.get("IndexName").asText()) : null;
+                request.has("IndexName") ? index(table, request.get("IndexName").asString()) : null;
         PageRequest pageRequest =
                 new PageRequest(
                         table,

@@ -1,7 +1,5 @@
 package coterie.dynamodb.operation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.expression.Expressions;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.table.ItemRules;
@@ -9,13 +7,15 @@ import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
 import coterie.ring.Key;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The read of one item, alone or in a batch or transaction. */
 record ReadAction(String tableName, Item key, Expressions expressions) {
     static ReadAction parse(JsonNode request) {
         Expressions.checkParameterCombination(request, Expressions.RequestKind.GET);
         return new ReadAction(
-                request.path("TableName").asText(),
+                request.path("TableName").asString(),
                 Parameters.item(request.get("Key")),
                 Expressions.parse(request, Expressions.RequestKind.GET));
     }

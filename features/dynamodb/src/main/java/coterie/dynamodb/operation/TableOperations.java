@@ -3,9 +3,6 @@ package coterie.dynamodb.operation;
 import static coterie.dynamodb.value.DynamoException.validation;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.metadata.Grant.Role;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.store.Catalog;
@@ -18,6 +15,9 @@ import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The operations on tables and their settings. They bypass the cache of descriptions. */
 final class TableOperations {
@@ -82,7 +82,7 @@ final class TableOperations {
 
     static CompletableFuture<ObjectNode> list(Invocation call) {
         int limit = call.request().path("Limit").asInt(MAX_LISTED_TABLES);
-        String after = call.request().path("ExclusiveStartTableName").textValue();
+        String after = call.request().path("ExclusiveStartTableName").stringValue(null);
         return call.store()
                 .catalog()
                 .list(
@@ -101,7 +101,7 @@ final class TableOperations {
 
     static CompletableFuture<ObjectNode> updateTimeToLive(Invocation call) {
         JsonNode specification = call.request().get("TimeToLiveSpecification");
-        String attribute = specification.path("AttributeName").asText();
+        String attribute = specification.path("AttributeName").asString();
         boolean isEnabled = specification.path("Enabled").asBoolean();
         return call.scope()
                 .awaitExpiryTime()
@@ -218,7 +218,7 @@ final class TableOperations {
     }
 
     static String arn(Invocation call) {
-        String arn = call.request().path("ResourceArn").asText();
+        String arn = call.request().path("ResourceArn").asString();
         if (Parameters.tableName(arn).equals(arn)) {
             throw validation("Invalid TableArn: Invalid ResourceArn provided as input {}", arn);
         }

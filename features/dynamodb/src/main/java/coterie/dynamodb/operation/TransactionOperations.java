@@ -2,8 +2,6 @@ package coterie.dynamodb.operation;
 
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.metadata.Grant.Role;
 import coterie.dynamodb.store.ItemTransaction;
 import coterie.dynamodb.store.Mutation;
@@ -14,6 +12,8 @@ import coterie.dynamodb.value.DynamoJson;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** {@code TransactGetItems} and {@code TransactWriteItems}. */
 final class TransactionOperations {
@@ -60,7 +60,7 @@ final class TransactionOperations {
         actions.stream()
                 .filter(action -> action.kind() != WriteAction.Kind.CHECK)
                 .forEach(action -> call.authorize(Role.WRITE, action.tableName()));
-        String sentToken = call.request().path("ClientRequestToken").textValue();
+        String sentToken = call.request().path("ClientRequestToken").stringValue(null);
         ItemTransaction.IdempotencyToken token =
                 sentToken == null
                         ? null
@@ -108,14 +108,14 @@ final class TransactionOperations {
             throw validation("TransactItems can only contain one of Check, Put, Update or Delete");
         }
         WriteAction.Kind kind =
-                switch (item.fieldNames().next()) {
+                switch (item.propertyNames().iterator().next()) {
                     case "Put" -> WriteAction.Kind.PUT;
                     case "Update" -> WriteAction.Kind.UPDATE;
                     case "Delete" -> WriteAction.Kind.DELETE;
                     default -> WriteAction.Kind.CHECK;
                 };
-        JsonNode request = item.elements().next();
-        return WriteAction.parse(kind, request.path("TableName").asText(), request);
+        JsonNode request = item.iterator().next();
+        return WriteAction.parse(kind, request.path("TableName").asString(), request);
     }
 
     /** An action that does not fit its table's schema cancels the transaction. */

@@ -3,7 +3,6 @@ package coterie.dynamodb.operation;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.operation.Operations.Operation;
 import coterie.dynamodb.request.Shape;
 import coterie.dynamodb.request.Shapes;
@@ -12,6 +11,7 @@ import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Read-only operations on features that Coterie lacks. Tools call them for every table, so they
@@ -86,7 +86,7 @@ final class UnsupportedFeatureStubs {
     }
 
     private static CompletableFuture<ObjectNode> describeContributorInsights(Invocation call) {
-        String index = call.request().path("IndexName").textValue();
+        String index = call.request().path("IndexName").stringValue(null);
         return TableOperations.readTable(call, call.tableName())
                 .thenApply(table -> {
                     if (index != null && table.index(index) == null) {

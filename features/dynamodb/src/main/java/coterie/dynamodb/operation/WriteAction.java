@@ -3,8 +3,6 @@ package coterie.dynamodb.operation;
 import static coterie.dynamodb.value.DynamoException.validation;
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.expression.Expressions;
 import coterie.dynamodb.expression.Update;
 import coterie.dynamodb.request.Parameters;
@@ -16,6 +14,8 @@ import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
 import coterie.dynamodb.value.Item;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The write of one item, alone or in a batch or transaction.
@@ -43,7 +43,7 @@ record WriteAction(
                         : Expressions.RequestKind.WRITE;
         Expressions.checkParameterCombination(request, requestKind);
         Item attributes = Parameters.item(request.get(kind == Kind.PUT ? "Item" : "Key"));
-        String returnValues = request.path("ReturnValues").asText("NONE");
+        String returnValues = request.path("ReturnValues").asString("NONE");
         if (kind != Kind.UPDATE
                 && !returnValues.equals("NONE")
                 && !returnValues.equals("ALL_OLD")) {
@@ -58,7 +58,7 @@ record WriteAction(
                 attributes,
                 Expressions.parse(request, requestKind),
                 returnValues,
-                request.path("ReturnValuesOnConditionCheckFailure").asText().equals("ALL_OLD"));
+                request.path("ReturnValuesOnConditionCheckFailure").asString().equals("ALL_OLD"));
     }
 
     private boolean dependsOnOldItem() {

@@ -2,14 +2,14 @@ package coterie.dynamodb.request;
 
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.NullNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.dynamodb.value.DynamoException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.NullNode;
+import tools.jackson.databind.node.StringNode;
 
 /**
  * Checks parameters against the constraints of their shapes, and reports the violations together.
@@ -42,15 +42,16 @@ final class Constraints {
             return;
         }
         switch (shape) {
-            case Shape.Simple.TABLE_NAME -> checkName(value, Parameters.tableName(value.asText()));
-            case Shape.Simple.INDEX_NAME -> checkName(value, value.asText());
+            case Shape.Simple.TABLE_NAME ->
+                    checkName(value, Parameters.tableName(value.asString()));
+            case Shape.Simple.INDEX_NAME -> checkName(value, value.asString());
             case Shape.Simple _ -> {}
             case Shape.Text(int min, int max) ->
-                    checkRange(value, "length", value.asText().length(), min, max);
+                    checkRange(value, "length", value.asString().length(), min, max);
             case Shape.Integral(long min, long max) ->
                     checkRange(value, "value", value.asLong(), min, max);
             case Shape.Choice(List<String> values) -> {
-                if (!values.contains(value.asText())) {
+                if (!values.contains(value.asString())) {
                     report(value, "satisfy enum value set: " + values);
                 }
             }
@@ -63,7 +64,7 @@ final class Constraints {
             case Shape.MapOf map -> {
                 checkRange(value, "length", value.size(), map.min(), map.max());
                 value.forEachEntry((key, child) -> {
-                    visit(TextNode.valueOf(key), map.key());
+                    visit(StringNode.valueOf(key), map.key());
                     visitChild(key + ".member", child, map.value());
                 });
             }
@@ -110,7 +111,7 @@ final class Constraints {
         String displayValue =
                 value.isArray()
                         ? "[" + content + "]"
-                        : value.isObject() ? "{" + content + "}" : value.asText();
+                        : value.isObject() ? "{" + content + "}" : value.asString("null");
         String location =
                 path.stream()
                         .map(step ->

@@ -3,13 +3,12 @@ package coterie.dynamodb.request;
 import static coterie.dynamodb.value.DynamoException.serialization;
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.dynamodb.value.Item;
-import java.io.IOException;
 import java.util.Base64;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Reads JSON tokens of an expected type, and limits the memory that a body can expand to. */
 final class JsonTokens {
@@ -53,8 +52,8 @@ final class JsonTokens {
     /**
      * Moves to the value of the next field and returns its name, or null at the end of the object.
      */
-    @Nullable String nextField() throws IOException {
-        String name = parser.nextFieldName();
+    @Nullable String nextField() {
+        String name = parser.nextName();
         if (name == null) {
             return null;
         }
@@ -62,29 +61,29 @@ final class JsonTokens {
         return requireWellFormed(name);
     }
 
-    boolean nextElement() throws IOException {
+    boolean nextElement() {
         return parser.nextToken() != JsonToken.END_ARRAY;
     }
 
-    void skip() throws IOException {
+    void skip() {
         parser.skipChildren();
     }
 
-    String string() throws IOException {
+    String string() {
         require(parser.currentToken() == JsonToken.VALUE_STRING, "String");
-        return requireWellFormed(parser.getText());
+        return requireWellFormed(parser.getString());
     }
 
-    long integer() throws IOException {
+    long integer() {
         require(parser.currentToken().isNumeric(), "Integer");
         return parser.isExpectedNumberIntToken()
                 ? parser.getLongValue()
                 : (long) parser.getDoubleValue();
     }
 
-    boolean bool() throws IOException {
+    boolean bool() {
         if (parser.currentToken() == JsonToken.VALUE_STRING) {
-            return switch (parser.getText().toLowerCase(Locale.ROOT)) {
+            return switch (parser.getString().toLowerCase(Locale.ROOT)) {
                 case "true", "yes", "1" -> true;
                 case "false", "no", "0" -> false;
                 default -> throw serialization("Unexpected token received from parser");
@@ -94,11 +93,11 @@ final class JsonTokens {
         return parser.getBooleanValue();
     }
 
-    byte[] binary() throws IOException {
+    byte[] binary() {
         if (parser.currentToken() != JsonToken.VALUE_STRING) {
             throw serialization("only base-64-encoded strings are convertible to bytes");
         }
-        String text = parser.getText();
+        String text = parser.getString();
         if (text.length() % 4 != 0) {
             throw serialization(
                     "Base64 encoded length is expected a multiple of 4 bytes but found: {}",

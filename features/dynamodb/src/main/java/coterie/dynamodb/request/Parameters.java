@@ -2,13 +2,13 @@ package coterie.dynamodb.request;
 
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.POJONode;
 import coterie.dynamodb.value.AttributeValue;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.Item;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.POJONode;
 
 /** Extracts items, attribute values and table names from a parsed request. */
 public final class Parameters {

@@ -2,20 +2,21 @@ package coterie.dynamodb.request;
 
 import static coterie.dynamodb.value.DynamoException.serialization;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.BooleanNode;
-import com.fasterxml.jackson.databind.node.LongNode;
-import com.fasterxml.jackson.databind.node.NullNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
-import java.io.IOException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.JsonRecyclerPools;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.BooleanNode;
+import tools.jackson.databind.node.LongNode;
+import tools.jackson.databind.node.NullNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
 
 /** Parses a body by its operation's shape. Fields that are null count as absent. */
 public final class RequestParser {
@@ -27,7 +28,7 @@ public final class RequestParser {
 
     private static final JsonFactory JSON =
             JsonFactory.builder()
-                    .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+                    .recyclerPool(JsonRecyclerPools.threadLocalPool())
                     .disable(JsonFactory.Feature.CHARSET_DETECTION)
                     .streamReadConstraints(
                             StreamReadConstraints.builder().maxNameLength(Item.MAX_BYTES).build())
@@ -50,7 +51,7 @@ public final class RequestParser {
 
     public static Parsed parse(byte[] body, Shape.Struct shape) {
         JsonFactory factory = body.length > MAX_BODY_BYTES_FOR_SHARED_FACTORY ? JSON.copy() : JSON;
-        try (JsonParser parser = factory.createParser(body)) {
+        try (JsonParser parser = factory.createParser(ObjectReadContext.empty(), body)) {
             parser.nextToken();
             JsonTokens tokens = new JsonTokens(parser);
             JsonNode parameters = new RequestParser(tokens).struct(shape, "");
@@ -59,14 +60,12 @@ public final class RequestParser {
             }
             Constraints.check(parameters, shape);
             return new Parsed(parameters, body.length + tokens.heapBytes());
-        } catch (IOException e) {
-            throw serialization(
-                    "The request is not valid JSON: {}",
-                    e instanceof JsonProcessingException json ? json.getOriginalMessage() : e);
+        } catch (JacksonException e) {
+            throw serialization("The request is not valid JSON: {}", e.getOriginalMessage());
         }
     }
 
-    private JsonNode read(Shape shape, String name) throws IOException {
+    private JsonNode read(Shape shape, String name) {
         tokens.countValues(VALUES_COUNTED_PER_PARAMETER);
         if (tokens.isNull() && shape != Shape.Simple.ATTRIBUTE_VALUE) {
             return NullNode.instance;
@@ -77,9 +76,9 @@ public final class RequestParser {
                         case BOOLEAN -> BooleanNode.valueOf(tokens.bool());
                         case ITEM, ATTRIBUTE_VALUE ->
                                 ValueParser.parse(tokens, simple == Shape.Simple.ITEM);
-                        case TABLE_NAME, INDEX_NAME -> TextNode.valueOf(tokens.string());
+                        case TABLE_NAME, INDEX_NAME -> StringNode.valueOf(tokens.string());
                     };
-            case Shape.Text _, Shape.Choice _ -> TextNode.valueOf(tokens.string());
+            case Shape.Text _, Shape.Choice _ -> StringNode.valueOf(tokens.string());
             case Shape.Integral _ -> LongNode.valueOf(tokens.integer());
             case Shape.Struct struct -> struct(struct, name);
             case Shape.ListOf list -> {
@@ -101,7 +100,7 @@ public final class RequestParser {
         };
     }
 
-    private JsonNode struct(Shape.Struct shape, String parent) throws IOException {
+    private JsonNode struct(Shape.Struct shape, String parent) {
         tokens.requireObject();
         ObjectNode object = DynamoJson.object();
         for (String name = tokens.nextField(); name != null; name = tokens.nextField()) {

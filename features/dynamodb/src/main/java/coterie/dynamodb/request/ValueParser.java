@@ -4,8 +4,6 @@ import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.POJONode;
 import coterie.dynamodb.value.AttributeType;
 import coterie.dynamodb.value.AttributeValue;
 import coterie.dynamodb.value.DynamoException;
@@ -14,7 +12,6 @@ import coterie.dynamodb.value.ListValue;
 import coterie.dynamodb.value.MapValue;
 import coterie.dynamodb.value.Scalar;
 import coterie.dynamodb.value.SetValue;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -22,6 +19,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.POJONode;
 
 /**
  * Parses items and attribute values. An invalid value is not reported at once, because errors in
@@ -45,13 +44,13 @@ final class ValueParser {
      * Returns a node with the item or value, or with its first error, for {@link Parameters} to
      * unwrap.
      */
-    static JsonNode parse(JsonTokens tokens, boolean isItem) throws IOException {
+    static JsonNode parse(JsonTokens tokens, boolean isItem) {
         ValueParser parser = new ValueParser(tokens);
         Object parsed = isItem ? parser.item(1) : parser.value(1);
         return new POJONode(parser.error == null ? parsed : parser.error);
     }
 
-    private Item item(int depth) throws IOException {
+    private Item item(int depth) {
         tokens.requireObject();
         SortedMap<String, AttributeValue> attributes = new TreeMap<>();
         for (String name = tokens.nextField(); name != null; name = tokens.nextField()) {
@@ -68,7 +67,7 @@ final class ValueParser {
         return Item.of(attributes);
     }
 
-    private AttributeValue value(int depth) throws IOException {
+    private AttributeValue value(int depth) {
         if (depth > AttributeValue.MAX_DEPTH) {
             throw validation("Nesting Levels have exceeded supported limits");
         }
@@ -100,7 +99,7 @@ final class ValueParser {
         return value;
     }
 
-    private AttributeValue valueOfType(AttributeType type, int depth) throws IOException {
+    private AttributeValue valueOfType(AttributeType type, int depth) {
         return switch (type) {
             case S, N, B -> scalar(type);
             case SS, NS, BS -> set(type);
@@ -125,7 +124,7 @@ final class ValueParser {
         };
     }
 
-    private Scalar scalar(AttributeType type) throws IOException {
+    private Scalar scalar(AttributeType type) {
         if (type == AttributeType.B) {
             return new Scalar(type, tokens.binary());
         }
@@ -140,7 +139,7 @@ final class ValueParser {
         }
     }
 
-    private SetValue set(AttributeType type) throws IOException {
+    private SetValue set(AttributeType type) {
         tokens.requireArray();
         List<Scalar> parsedElements = new ArrayList<>();
         while (tokens.nextElement()) {

@@ -2,8 +2,6 @@ package coterie.dynamodb.store;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.table.Index;
 import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.table.Table;
@@ -17,6 +15,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A background scan over all keys of a table or index, with its progress. It is stored as JSON.
@@ -115,11 +115,11 @@ record Job(
         long id = json.path("Id").asLong();
         byte[] from =
                 json.hasNonNull("From")
-                        ? Base64.getDecoder().decode(json.get("From").asText())
+                        ? Base64.getDecoder().decode(json.get("From").asString())
                         : null;
         return new Job(
                 id,
-                json.path("Table").asText(),
+                json.path("Table").asString(),
                 json.path("Drop").asBoolean(),
                 json.path("Revision").asLong(),
                 json.path("SecondPass").asBoolean(),

@@ -1,7 +1,5 @@
 package coterie.dynamodb.store;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
@@ -10,6 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Builds the {@code TransactionCanceledException}, which has a reason for each action. */
 public final class TransactionCancellation {
@@ -66,7 +66,7 @@ public final class TransactionCancellation {
         return new DynamoException(
                 ErrorType.TRANSACTION_CANCELED,
                 "Transaction cancelled, please refer cancellation reasons for specific reasons "
-                        + reasons.findValuesAsText("Code"),
+                        + reasons.findValuesAsString("Code"),
                 Map.of("CancellationReasons", reasons));
     }
 }

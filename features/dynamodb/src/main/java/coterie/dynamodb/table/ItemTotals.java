@@ -1,11 +1,11 @@
 package coterie.dynamodb.table;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.Item;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Adds up the number and size of the items in a table and in each of its indexes. */
 public final class ItemTotals {
@@ -51,7 +51,9 @@ public final class ItemTotals {
             for (String indexListField : List.of(Table.GLOBAL_INDEXES, Table.LOCAL_INDEXES)) {
                 for (JsonNode index : stored.path("Table").path(indexListField)) {
                     long id =
-                            stored.path("IndexIds").path(index.path("IndexName").asText()).asLong();
+                            stored.path("IndexIds")
+                                    .path(index.path("IndexName").asString())
+                                    .asLong();
                     indexTotal(id).writeTo(index, "IndexSizeBytes");
                 }
             }

@@ -2,10 +2,10 @@ package coterie.dynamodb.table;
 
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The table options for encryption and point-in-time recovery. Production table definitions set
@@ -33,7 +33,7 @@ public record NoOpTableOptions(boolean isEnabled) {
         ObjectNode description =
                 DynamoJson.object()
                         .put("Status", "ENABLED")
-                        .put("SSEType", specification.path("SSEType").asText("KMS"));
+                        .put("SSEType", specification.path("SSEType").asString("KMS"));
         specification
                 .optional("KMSMasterKeyId")
                 .ifPresent(key -> description.set("KMSMasterKeyArn", key));
@@ -77,7 +77,7 @@ public record NoOpTableOptions(boolean isEnabled) {
     public JsonNode describe(Table table, JsonNode description) {
         JsonNode encryption = table.option(ENCRYPTION);
         return isEnabled && encryption != null
-                ? description.<ObjectNode>deepCopy().set(ENCRYPTION, encryption)
+                ? description.asObject().deepCopy().set(ENCRYPTION, encryption)
                 : description;
     }
 

@@ -3,12 +3,12 @@ package coterie.dynamodb.table;
 import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Validates the keys and indexes of a table. It accepts both requests and table descriptions, which
@@ -73,7 +73,7 @@ final class SchemaRules {
                 throw invalidParameter("List of {} is empty", indexListField);
             }
             for (JsonNode index : table.path(indexListField)) {
-                String name = index.path("IndexName").asText();
+                String name = index.path("IndexName").asString();
                 checkKeys(index, definedAttributes, indexListField.equals(Table.GLOBAL_INDEXES));
                 if (indexListField.equals(Table.LOCAL_INDEXES)) {
                     checkLocalKeys(name, attributeNames(index.path("KeySchema")), keys);
@@ -97,7 +97,7 @@ final class SchemaRules {
     private static void checkKeys(
             JsonNode tableOrIndex, List<String> definedAttributes, boolean isGlobalIndex) {
         List<String> keys = attributeNames(tableOrIndex.path("KeySchema"));
-        List<String> kinds = tableOrIndex.path("KeySchema").findValuesAsText("KeyType");
+        List<String> kinds = tableOrIndex.path("KeySchema").findValuesAsString("KeyType");
         if (!definedAttributes.containsAll(keys)) {
             throw invalidParameter(
                     "Some index key attributes are not defined in AttributeDefinitions."
@@ -114,7 +114,7 @@ final class SchemaRules {
                     "Invalid KeySchema: The first KeySchemaElement is not a HASH key type");
         }
         if (isGlobalIndex) {
-            checkGlobalKeys(tableOrIndex.path("IndexName").asText(), kinds);
+            checkGlobalKeys(tableOrIndex.path("IndexName").asString(), kinds);
         } else if (keys.size() == 2 && !kinds.getLast().equals("RANGE")) {
             throw validation(
                     "Invalid KeySchema: The second KeySchemaElement is not a RANGE key type");
@@ -154,7 +154,7 @@ final class SchemaRules {
     }
 
     private static void checkProjection(JsonNode projection) {
-        String type = projection.path("ProjectionType").asText();
+        String type = projection.path("ProjectionType").asString();
         if (type.isEmpty()) {
             throw invalidParameter("Unknown ProjectionType: null");
         }
@@ -176,6 +176,6 @@ final class SchemaRules {
     }
 
     private static List<String> attributeNames(JsonNode list) {
-        return list.findValuesAsText("AttributeName");
+        return list.findValuesAsString("AttributeName");
     }
 }

@@ -1,7 +1,5 @@
 package coterie.dynamodb.table;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.AttributeType;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
@@ -17,6 +15,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * An immutable table description.
@@ -64,15 +64,15 @@ public final class Table {
     private List<KeyAttribute> parseKeys(JsonNode tableOrIndex) {
         List<KeyAttribute> attributes = new ArrayList<>();
         for (JsonNode element : tableOrIndex.path("KeySchema")) {
-            String name = element.path("AttributeName").asText();
+            String name = element.path("AttributeName").asString();
             for (JsonNode definition : description().path("AttributeDefinitions")) {
-                if (definition.path("AttributeName").asText().equals(name)) {
+                if (definition.path("AttributeName").asString().equals(name)) {
                     attributes.add(
                             new KeyAttribute(
                                     name,
                                     AttributeType.valueOf(
-                                            definition.path("AttributeType").asText()),
-                                    element.path("KeyType").asText().equals("HASH")));
+                                            definition.path("AttributeType").asString()),
+                                    element.path("KeyType").asString().equals("HASH")));
                 }
             }
         }
@@ -80,12 +80,12 @@ public final class Table {
     }
 
     private Index parseIndex(JsonNode index, boolean isGlobal) {
-        String name = index.path("IndexName").asText();
+        String name = index.path("IndexName").asString();
         List<KeyAttribute> indexKeys = parseKeys(index);
         Set<String> projected = tableAndIndexKeyNames(indexKeys);
         index.at("/Projection/NonKeyAttributes")
-                .forEach(attribute -> projected.add(attribute.asText()));
-        boolean projectsAll = index.at("/Projection/ProjectionType").asText().equals("ALL");
+                .forEach(attribute -> projected.add(attribute.asString()));
+        boolean projectsAll = index.at("/Projection/ProjectionType").asString().equals("ALL");
         return new Index(
                 name,
                 stored.path("IndexIds").path(name).asLong(),
@@ -121,7 +121,7 @@ public final class Table {
     }
 
     public String name() {
-        return description().path("TableName").asText();
+        return description().path("TableName").asString();
     }
 
     /** A random number, which differs from that of an earlier table of the same name. */
@@ -134,12 +134,12 @@ public final class Table {
     }
 
     public boolean isDeleting() {
-        return description().path("TableStatus").asText().equals("DELETING");
+        return description().path("TableStatus").asString().equals("DELETING");
     }
 
     /** Whether all indexes are incomplete because of an accepted loss. */
     public boolean isRebuilding() {
-        return description().path("TableStatus").asText().equals("UPDATING");
+        return description().path("TableStatus").asString().equals("UPDATING");
     }
 
     /** The epoch of the last loss that was accepted before the indexes got their ids, or 0. */
@@ -167,12 +167,12 @@ public final class Table {
     }
 
     public @Nullable String timeToLiveAttribute() {
-        return stored.path("TimeToLiveAttribute").textValue();
+        return stored.path("TimeToLiveAttribute").stringValue(null);
     }
 
     /** Identifies the time between enabling and disabling the time to live. */
     public String timeToLivePeriod() {
-        return stored.path("TimeToLivePeriod").asText("0");
+        return stored.path("TimeToLivePeriod").asString("0");
     }
 
     /** Whether items may still have the expiry of a time to live that was disabled. */

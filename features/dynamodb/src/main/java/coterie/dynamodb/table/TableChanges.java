@@ -3,9 +3,6 @@ package coterie.dynamodb.table;
 import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
@@ -17,6 +14,9 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Computes the table description that results from a request, or rejects the request. */
 public final class TableChanges {
@@ -58,13 +58,13 @@ public final class TableChanges {
     private static ObjectNode addIndex(
             ObjectNode stored, String indexListField, JsonNode request, RandomGenerator random) {
         ObjectNode table = stored.withObjectProperty("Table");
-        String name = request.path("IndexName").asText();
+        String name = request.path("IndexName").asString();
         stored.withObjectProperty("IndexIds").put(name, random.nextLong());
         ObjectNode index =
                 table.withArrayProperty(indexListField)
                         .addObject()
                         .put("IndexName", name)
-                        .put("IndexArn", table.path("TableArn").asText() + "/index/" + name)
+                        .put("IndexArn", table.path("TableArn").asString() + "/index/" + name)
                         .put("ItemCount", 0)
                         .put("IndexSizeBytes", 0);
         index.set("KeySchema", request.get("KeySchema"));
@@ -96,7 +96,7 @@ public final class TableChanges {
                                 + " GlobalSecondaryIndexUpdate.Create, GlobalSecondaryIndexUpdate.Delete"
                                 + " must not be null");
             }
-            String name = update.findPath("IndexName").asText();
+            String name = update.findPath("IndexName").asString();
             if (!names.add(name)) {
                 throw invalidParameter(
                         "Only one global secondary index update per index is allowed"
@@ -138,7 +138,7 @@ public final class TableChanges {
     }
 
     private static void checkNewIndex(Table table, JsonNode index, JsonNode request) {
-        if (table.index(index.path("IndexName").asText()) != null) {
+        if (table.index(index.path("IndexName").asString()) != null) {
             throw validation("Attempting to create an index which already exists");
         }
         if (table.description().path(Table.GLOBAL_INDEXES).size()
@@ -152,13 +152,13 @@ public final class TableChanges {
         if (!request.has(DEFINITIONS)) {
             throw invalidParameter(
                     "AttributeDefinitions is not specified for index: {}",
-                    index.path("IndexName").asText());
+                    index.path("IndexName").asString());
         }
     }
 
     private static void changeIndex(ObjectNode stored, JsonNode update) {
         ObjectNode table = stored.withObjectProperty("Table");
-        String name = update.findPath("IndexName").asText();
+        String name = update.findPath("IndexName").asString();
         ObjectNode index = globalIndex(table, name);
         if (update.has("Update")) {
             TableSettings.applyToIndex(update.get("Update"), index, table);
@@ -172,7 +172,7 @@ public final class TableChanges {
 
     private static ObjectNode globalIndex(JsonNode table, String name) {
         for (JsonNode index : table.path(Table.GLOBAL_INDEXES)) {
-            if (index.path("IndexName").asText().equals(name)) {
+            if (index.path("IndexName").asString().equals(name)) {
                 return (ObjectNode) index;
             }
         }
@@ -181,7 +181,7 @@ public final class TableChanges {
                 "Requested resource not found: Index "
                         + name
                         + " for table "
-                        + table.path("TableName").asText());
+                        + table.path("TableName").asString());
     }
 
     private static void mergeDefinitions(ObjectNode table, JsonNode request) {
@@ -191,7 +191,7 @@ public final class TableChanges {
                 Stream.of(table, request)
                         .flatMap(source -> source.path(DEFINITIONS).valueStream())
                         .toList()) {
-            String name = definition.path("AttributeName").asText();
+            String name = definition.path("AttributeName").asString();
             if (used.contains(name)
                     && !merged.computeIfAbsent(name, _ -> definition).equals(definition)) {
                 throw invalidParameter(
@@ -208,7 +208,7 @@ public final class TableChanges {
      * the status {@code DELETING}.
      */
     public static JsonNode describe(Table old, Table next) {
-        ObjectNode description = next.description().deepCopy();
+        ObjectNode description = next.description().asObject().deepCopy();
         for (Index index : old.indexes()) {
             if (next.index(index.name()) == null) {
                 description
@@ -290,14 +290,14 @@ public final class TableChanges {
 
     public static Table untag(Table old, JsonNode keys) {
         return old.nextRevision(stored ->
-                keys.forEach(key -> stored.withObjectProperty("Tags").remove(key.asText())));
+                keys.forEach(key -> stored.withObjectProperty("Tags").remove(key.asString())));
     }
 
     private static void addTags(ObjectNode stored, JsonNode tags) {
         ObjectNode storedTags = stored.withObjectProperty("Tags");
         Set<String> keys = new HashSet<>();
         for (JsonNode tag : tags) {
-            String key = tag.path("Key").asText();
+            String key = tag.path("Key").asString();
             if (!keys.add(key)) {
                 throw validation(
                         "Duplicate Tag Keys provided as input: Duplicate Tag Key found {}", key);

@@ -3,12 +3,12 @@ package coterie.dynamodb.table;
 import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.value.DynamoJson;
 import java.math.BigDecimal;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Checks and describes the settings of tables and global indexes. Only deletion protection has an
@@ -27,7 +27,7 @@ final class TableSettings {
         if (request.at("/StreamSpecification/StreamEnabled").asBoolean()) {
             throw Parameters.unsupported("StreamSpecification");
         }
-        String mode = request.path("BillingMode").asText();
+        String mode = request.path("BillingMode").asString();
         if (!mode.isEmpty() && mode.equals("PAY_PER_REQUEST") != isOnDemand(table)) {
             ObjectNode summary =
                     table.withObjectProperty("BillingModeSummary").put("BillingMode", mode);
@@ -59,7 +59,7 @@ final class TableSettings {
 
     /** Applies the request's settings for an index, if any, and the table's billing mode. */
     static void applyToIndex(JsonNode request, ObjectNode index, JsonNode table) {
-        String name = index.path("IndexName").asText();
+        String name = index.path("IndexName").asString();
         if (isOnDemand(table) && request.has(PROVISIONED)) {
             throw invalidParameter(
                     "ProvisionedThroughput should not be specified for index: {} when"
@@ -139,6 +139,6 @@ final class TableSettings {
     }
 
     private static boolean isOnDemand(JsonNode table) {
-        return table.at("/BillingModeSummary/BillingMode").asText().equals("PAY_PER_REQUEST");
+        return table.at("/BillingModeSummary/BillingMode").asString().equals("PAY_PER_REQUEST");
     }
 }

@@ -2,29 +2,30 @@ package coterie.dynamodb.value;
 
 import static coterie.dynamodb.value.DynamoException.validation;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectWriter;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.cfg.JsonNodeFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Writes JSON trees, which may hold items and attribute values as POJO nodes. */
 public final class DynamoJson {
     private static final ObjectMapper MAPPER =
-            new ObjectMapper()
-                    .registerModule(
+            JsonMapper.builderWithJackson2Defaults()
+                    .addModule(
                             new SimpleModule()
                                     .addSerializer(Item.class, new Serializer())
-                                    .addSerializer(AttributeValue.class, new Serializer()));
+                                    .addSerializer(AttributeValue.class, new Serializer()))
+                    .build();
 
     private static final ObjectWriter WRITER = MAPPER.writer();
 
@@ -53,10 +54,8 @@ public final class DynamoJson {
             ByteArrayOutputStream out = new BoundedOutput();
             writer.writeValue(out, tree);
             return out.toByteArray();
-        } catch (IOException e) {
-            throw e.getCause() instanceof DynamoException tooLarge
-                    ? tooLarge
-                    : new UncheckedIOException(e);
+        } catch (JacksonException e) {
+            throw e.getCause() instanceof DynamoException tooLarge ? tooLarge : e;
         }
     }
 
@@ -67,11 +66,7 @@ public final class DynamoJson {
 
     /** Parses a trusted JSON object that Coterie itself has stored. */
     public static ObjectNode parse(byte[] json) {
-        try {
-            return (ObjectNode) MAPPER.readTree(json);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return (ObjectNode) MAPPER.readTree(json);
     }
 
     private static final class BoundedOutput extends ByteArrayOutputStream {
@@ -86,10 +81,9 @@ public final class DynamoJson {
         }
     }
 
-    private static final class Serializer extends JsonSerializer<Object> {
+    private static final class Serializer extends ValueSerializer<Object> {
         @Override
-        public void serialize(Object value, JsonGenerator json, SerializerProvider provider)
-                throws IOException {
+        public void serialize(Object value, JsonGenerator json, SerializationContext provider) {
             if (value instanceof Item item) {
                 writeItem(json, item);
             } else {
@@ -98,18 +92,18 @@ public final class DynamoJson {
         }
     }
 
-    private static void writeItem(JsonGenerator json, Item item) throws IOException {
+    private static void writeItem(JsonGenerator json, Item item) {
         json.writeStartObject();
         for (Map.Entry<String, AttributeValue> attribute : item.attributes().entrySet()) {
-            json.writeFieldName(attribute.getKey());
+            json.writeName(attribute.getKey());
             writeValue(json, attribute.getValue());
         }
         json.writeEndObject();
     }
 
-    private static void writeValue(JsonGenerator json, AttributeValue value) throws IOException {
+    private static void writeValue(JsonGenerator json, AttributeValue value) {
         json.writeStartObject();
-        json.writeFieldName(value.type().name());
+        json.writeName(value.type().name());
         switch (value) {
             case Scalar scalar -> writeScalar(json, scalar);
             case MapValue map -> writeItem(json, map.item());
@@ -131,7 +125,7 @@ public final class DynamoJson {
         json.writeEndObject();
     }
 
-    private static void writeScalar(JsonGenerator json, Scalar scalar) throws IOException {
+    private static void writeScalar(JsonGenerator json, Scalar scalar) {
         switch (scalar.type()) {
             case S -> json.writeUTF8String(scalar.bytes(), 0, scalar.bytes().length);
             case N -> json.writeString(scalar.text());

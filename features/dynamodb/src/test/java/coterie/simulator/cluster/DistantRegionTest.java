@@ -4,8 +4,6 @@ import static coterie.dynamodb.Requests.errorName;
 import static coterie.dynamodb.Requests.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cluster.api.FeedOutcome;
 import coterie.cluster.api.FeedRequest;
 import coterie.cluster.api.ListOutcome;
@@ -40,6 +38,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Tables and strong keys for clients in the younger of two regions, 80 ms from the older one. */
 @Tag("ci")
@@ -110,7 +110,7 @@ class DistantRegionTest extends TwoRegions {
     private JsonNode call(Machine machine, String operation, JsonNode request) {
         JsonNode response =
                 (JsonNode) await(done -> send(machine, operation, request, done::accept));
-        assertThat(errorName(response)).as(response.path("message").asText()).isEmpty();
+        assertThat(errorName(response)).as(response.path("message").asString()).isEmpty();
         return response;
     }
 

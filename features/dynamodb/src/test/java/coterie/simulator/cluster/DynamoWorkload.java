@@ -3,9 +3,6 @@ package coterie.simulator.cluster;
 import static coterie.dynamodb.Requests.errorName;
 import static coterie.dynamodb.Requests.json;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.DynamoDb;
 import coterie.dynamodb.Requests;
 import coterie.dynamodb.store.Offloading;
@@ -22,6 +19,9 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Clients of the DynamoDB API on simulated nodes: writers and readers of indexed items, bank
@@ -105,7 +105,7 @@ final class DynamoWorkload {
                         isDone[0] = true;
                         check(!response.toString().contains("Internal error"), response);
                         successes.merge(
-                                request.path("IndexName").asText(operation),
+                                request.path("IndexName").asString(operation),
                                 errorName(response).isEmpty() ? 1 : 0,
                                 Integer::sum);
                         listener.accept(response);
@@ -163,7 +163,7 @@ final class DynamoWorkload {
                         afterRandomDelay(
                                 errorName(response).isEmpty()
                                                 || response.path("message")
-                                                        .asText()
+                                                        .asString()
                                                         .contains(doneMessage)
                                         ? next
                                         : () ->

@@ -1,12 +1,12 @@
 package coterie.http.keys.body;
 
-import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.util.Arrays;
+import tools.jackson.core.JsonParser;
 
 /**
  * Extracts the bytes of a value that is embedded in a JSON document as {@code text} or {@code
@@ -51,14 +51,12 @@ public final class EmbeddedValue {
      * Returns the original bytes of the JSON value at the parser's position, optionally with the
      * surrounding whitespace.
      */
-    public static byte[] readJson(JsonParser parser, byte[] document, boolean keepWhitespace)
-            throws IOException {
+    public static byte[] readJson(JsonParser parser, byte[] document, boolean keepWhitespace) {
         return readJson(parser, document, 0, keepWhitespace);
     }
 
     /** Like the other {@code readJson}, for a parser that began at this offset of the document. */
-    static byte[] readJson(JsonParser parser, byte[] document, int offset, boolean keepWhitespace)
-            throws IOException {
+    static byte[] readJson(JsonParser parser, byte[] document, int offset, boolean keepWhitespace) {
         int from = offset + (int) parser.currentTokenLocation().getByteOffset();
         parser.skipChildren();
         // Strings are parsed lazily, so the end offset is correct only after this call.

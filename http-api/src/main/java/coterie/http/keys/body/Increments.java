@@ -1,6 +1,5 @@
 package coterie.http.keys.body;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.membership.ClusterView;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.register.Count;
@@ -18,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** The JSON of a strong key's increment and of its results, alone or in a transaction. */
 public final class Increments {

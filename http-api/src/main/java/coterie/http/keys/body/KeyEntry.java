@@ -2,8 +2,6 @@ package coterie.http.keys.body;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.cluster.api.TransactionRequest.Part;
 import coterie.cluster.register.Condition;
 import coterie.cluster.register.Increment;
@@ -28,6 +26,8 @@ import java.util.Map;
 import java.util.function.ToLongBiFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Parses one entry of a transaction, a snapshot or a batch. Unknown fields are rejected, because a
@@ -70,24 +70,22 @@ public final class KeyEntry {
      * @param location identifies the entry in error messages
      * @throws RequestRejectedException if a field is unknown, repeated or of the wrong type
      */
-    static KeyEntry read(String location, List<String> allowed, JsonParser parser, byte[] body)
-            throws IOException {
+    static KeyEntry read(String location, List<String> allowed, JsonParser parser, byte[] body) {
         return read(location, allowed, parser, body, 0);
     }
 
     /** Like the other {@code read}, for a parser that began at this offset of the body. */
     public static KeyEntry read(
-            String location, List<String> allowed, JsonParser parser, byte[] body, int offset)
-            throws IOException {
+            String location, List<String> allowed, JsonParser parser, byte[] body, int offset) {
         KeyEntry entry = new KeyEntry(location);
         if (parser.currentToken() != JsonToken.START_OBJECT) {
             throw entry.invalid(
                     "is "
-                            + quote(parser.getText())
+                            + quote(parser.getString())
                             + ", but must be an object with "
                             + SNAPSHOT_FIELDS);
         }
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
             String name = parser.currentName();
             if (!allowed.contains(name) || entry.fields.containsKey(name)) {
                 throw entry.invalid(
@@ -187,8 +185,7 @@ public final class KeyEntry {
         return text;
     }
 
-    private String readField(String name, JsonParser parser, byte[] body, int offset)
-            throws IOException {
+    private String readField(String name, JsonParser parser, byte[] body, int offset) {
         JsonToken token = parser.nextToken();
         if (MapUpdateBody.OPERATIONS.contains(name) || Increments.FIELDS.contains(name)) {
             if (updateBuffer == null) {
@@ -206,15 +203,15 @@ public final class KeyEntry {
         }
         if (name.equals("overwrite")) {
             if (!token.isBoolean()) {
-                throw invalid(name, parser.getText(), "true or false");
+                throw invalid(name, parser.getString(), "true or false");
             }
-            return parser.getText();
+            return parser.getString();
         }
         boolean isFlag = name.equals("ifAbsent") || name.equals("delete");
         if (token != (isFlag ? JsonToken.VALUE_TRUE : JsonToken.VALUE_STRING)) {
-            throw invalid(name, parser.getText(), isFlag ? "true or omitted" : "a JSON string");
+            throw invalid(name, parser.getString(), isFlag ? "true or omitted" : "a JSON string");
         }
-        return parser.getText();
+        return parser.getString();
     }
 
     private Key strongKey() {

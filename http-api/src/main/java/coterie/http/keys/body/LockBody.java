@@ -1,7 +1,5 @@
 package coterie.http.keys.body;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.features.strong.lock.LockName;
 import coterie.features.strong.lock.LockRequest.Acquire;
 import coterie.http.protocol.Json;
@@ -10,12 +8,14 @@ import coterie.text.Quantities;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.StringNode;
 
 /** Parses the body of a lock request. */
 public final class LockBody {
 
-    private static final JsonNode DEFAULT_TTL = TextNode.valueOf("10s");
-    private static final JsonNode NO_WAIT = TextNode.valueOf("0s");
+    private static final JsonNode DEFAULT_TTL = StringNode.valueOf("10s");
+    private static final JsonNode NO_WAIT = StringNode.valueOf("0s");
 
     private LockBody() {}
 
@@ -43,7 +43,7 @@ public final class LockBody {
         if (token == null || !token.isIntegralNumber()) {
             throw invalidToken(String.valueOf(token));
         }
-        return parseToken(token.asText());
+        return parseToken(token.asString());
     }
 
     public static long parseToken(String text) {
@@ -76,7 +76,7 @@ public final class LockBody {
                         + "\" to \""
                         + formatDuration(max)
                         + "\"";
-        return Quantities.parseDurationBetween(value.asText(), min, max)
+        return Quantities.parseDurationBetween(value.asString(""), min, max)
                 .orElseThrow(() -> Json.invalidField(name, value, allowed));
     }
 

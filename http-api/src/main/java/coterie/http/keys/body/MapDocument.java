@@ -1,6 +1,5 @@
 package coterie.http.keys.body;
 
-import com.fasterxml.jackson.databind.util.RawValue;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.storage.map.MapView;
@@ -10,12 +9,13 @@ import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.util.RawValue;
 
 /** Renders the entries of a map as one JSON value. */
 public final class MapDocument {
@@ -84,7 +84,7 @@ public final class MapDocument {
     public static boolean isValid(byte[] json) {
         try {
             return !MapUpdateBody.parseMap(json, "").isEmpty();
-        } catch (IOException | RequestRejectedException _) {
+        } catch (JacksonException | RequestRejectedException _) {
             return false;
         }
     }

@@ -2,9 +2,6 @@ package coterie.http.keys.body;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.KeyHash;
@@ -14,7 +11,6 @@ import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapUpdateCodec;
 import coterie.storage.version.Receipt;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,6 +20,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Parses and validates the JSON of a map's update. */
 public final class MapUpdateBody {
@@ -42,7 +42,7 @@ public final class MapUpdateBody {
 
     /** Reads the value of the named field, at the parser's position. */
     private interface FieldReader {
-        void read(String field) throws IOException;
+        void read(String field);
     }
 
     private MapUpdateBody(JsonParser parser, String requestId) {
@@ -67,7 +67,7 @@ public final class MapUpdateBody {
      */
     public static MapUpdate parse(
             byte[] json, @Nullable String requestId, String expiryAsSent, int maxBytes) {
-        try (JsonParser parser = Json.FACTORY.createParser(json)) {
+        try (JsonParser parser = Json.parser(json)) {
             MapUpdateBody body = new MapUpdateBody(parser, requestId == null ? "" : requestId);
             parser.nextToken();
             body.readObject("the update", body::readOperation);
@@ -86,7 +86,7 @@ public final class MapUpdateBody {
                                     body.cleared,
                                     maxBytes)
                             .withReceipt(requestId == null ? null : body.receipt(expiryAsSent)));
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw Json.notJson(e);
         }
     }
@@ -127,8 +127,8 @@ public final class MapUpdateBody {
      *
      * @param requestId makes the counters count once if two replicas store them
      */
-    static List<MapEntry> parseMap(byte[] json, String requestId) throws IOException {
-        try (JsonParser parser = Json.FACTORY.createParser(json)) {
+    static List<MapEntry> parseMap(byte[] json, String requestId) {
+        try (JsonParser parser = Json.parser(json)) {
             MapUpdateBody body = new MapUpdateBody(parser, requestId);
             parser.nextToken();
             body.readObject("the map", body::readSection);
@@ -140,7 +140,7 @@ public final class MapUpdateBody {
         }
     }
 
-    private void readSection(String section) throws IOException {
+    private void readSection(String section) {
         switch (section) {
             case "counters" -> readFields("'counters'", this::readTotal);
             case "sets" -> readOperation("add");
@@ -154,7 +154,7 @@ public final class MapUpdateBody {
         }
     }
 
-    private void readTotal(String field) throws IOException {
+    private void readTotal(String field) {
         if (parser.currentToken() != JsonToken.VALUE_NUMBER_INT
                 || parser.getBigIntegerValue().bitLength() > MAX_TOTAL_BITS) {
             throw invalid(
@@ -167,7 +167,7 @@ public final class MapUpdateBody {
         add(new MapEntry(MapEntry.Kind.COUNTER, field, id, total, 0));
     }
 
-    private void readOperation(String operation) throws IOException {
+    private void readOperation(String operation) {
         String location = "'" + operation + "'";
         switch (operation) {
             case "increment" ->
@@ -195,14 +195,14 @@ public final class MapUpdateBody {
         added.put(entry.identity(), entry);
     }
 
-    private void readFields(String location, FieldReader reader) throws IOException {
+    private void readFields(String location, FieldReader reader) {
         readObject(location, field -> reader.read(validateName(field)));
     }
 
-    private void readObject(String location, FieldReader reader) throws IOException {
+    private void readObject(String location, FieldReader reader) {
         require(JsonToken.START_OBJECT, location, "a JSON object");
         Set<String> names = new HashSet<>();
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
             String name = parser.currentName();
             if (!names.add(name)) {
                 throw RequestRejectedException.badRequest(
@@ -213,7 +213,7 @@ public final class MapUpdateBody {
         }
     }
 
-    private void readElements(String field, Consumer<MapEntry> target) throws IOException {
+    private void readElements(String field, Consumer<MapEntry> target) {
         readStrings(
                 "the set " + KeyEntry.quote(field),
                 element ->
@@ -227,16 +227,16 @@ public final class MapUpdateBody {
                                                 MapEntry.MAX_ELEMENT_BYTES))));
     }
 
-    private void readStrings(String location, Consumer<String> reader) throws IOException {
+    private void readStrings(String location, Consumer<String> reader) {
         require(JsonToken.START_ARRAY, location, "an array of strings");
         String elementLocation = "an element of " + location;
         while (parser.nextToken() != JsonToken.END_ARRAY) {
             require(JsonToken.VALUE_STRING, elementLocation, "a string");
-            reader.accept(parser.getText());
+            reader.accept(parser.getString());
         }
     }
 
-    private long amount(String field) throws IOException {
+    private long amount(String field) {
         if (parser.currentToken() != JsonToken.VALUE_NUMBER_INT
                 || parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
             throw invalid("the increment of " + KeyEntry.quote(field), "a signed 64-bit integer");
@@ -248,14 +248,14 @@ public final class MapUpdateBody {
      * Copies a JSON value without whitespace, so that a map fits on one line, and with numbers
      * exactly as they were sent.
      */
-    private String compactValue() throws IOException {
+    private String compactValue() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+        try (JsonGenerator json = Json.generator(bytes)) {
             int depth = 0;
             do {
                 JsonToken token = depth == 0 ? parser.currentToken() : parser.nextToken();
                 if (token.isNumeric()) {
-                    json.writeNumber(parser.getText());
+                    json.writeNumber(parser.getString());
                 } else {
                     json.copyCurrentEvent(parser);
                 }
@@ -291,14 +291,15 @@ public final class MapUpdateBody {
         return text;
     }
 
-    private void require(JsonToken token, String location, String rule) throws IOException {
+    private void require(JsonToken token, String location, String rule) {
         if (parser.currentToken() != token) {
             throw invalid(location, rule);
         }
     }
 
-    private RequestRejectedException invalid(String location, String rule) throws IOException {
-        String actual = parser.currentToken() == null ? "empty" : KeyEntry.quote(parser.getText());
+    private RequestRejectedException invalid(String location, String rule) {
+        String actual =
+                parser.currentToken() == null ? "empty" : KeyEntry.quote(parser.getString());
         return RequestRejectedException.badRequest(
                 location + " is " + actual + ", but must be " + rule);
     }

@@ -1,7 +1,5 @@
 package coterie.http.keys.body;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.cluster.api.TransactionRequest;
 import coterie.cluster.api.TransactionRequest.Part;
 import coterie.http.edge.BodyReader;
@@ -12,11 +10,13 @@ import coterie.http.protocol.ProblemCode;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.Key;
 import coterie.storage.version.Value;
-import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongBiFunction;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Parses the body of a transaction or snapshot request: {@code {"keys":[…]}}. It uses a streaming
@@ -70,7 +70,7 @@ public final class MultiKeyBody {
             byte[] body,
             List<String> allowedFields,
             ToLongBiFunction<Expiry, String> resolveExpiry) {
-        try (JsonParser parser = Json.FACTORY.createParser(body)) {
+        try (JsonParser parser = Json.parser(body)) {
             // The parser also accepts UTF-16, but then has no byte offsets.
             if (parser.nextToken() != JsonToken.START_OBJECT
                     || parser.currentTokenLocation().getByteOffset() < 0) {
@@ -78,7 +78,7 @@ public final class MultiKeyBody {
                         "the body must be a JSON object in UTF-8");
             }
             List<Part> parts = List.of();
-            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
                 String name = parser.currentName();
                 if (!name.equals("keys")
                         || !parts.isEmpty()
@@ -98,7 +98,7 @@ public final class MultiKeyBody {
                 throw wrongCount(0);
             }
             return parts;
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw Json.notJson(e);
         }
     }
@@ -107,8 +107,7 @@ public final class MultiKeyBody {
             JsonParser parser,
             byte[] body,
             List<String> allowedFields,
-            ToLongBiFunction<Expiry, String> resolveExpiry)
-            throws IOException {
+            ToLongBiFunction<Expiry, String> resolveExpiry) {
         Map<Key, Part> parts = new LinkedHashMap<>();
         int count = 0;
         for (; parser.nextToken() != JsonToken.END_ARRAY; count++) {

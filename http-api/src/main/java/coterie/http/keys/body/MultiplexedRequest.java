@@ -1,7 +1,5 @@
 package coterie.http.keys.body;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.protocol.ApiOperation;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.KeyPath;
@@ -10,7 +8,6 @@ import coterie.http.protocol.ProblemCode;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -18,6 +15,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * One request of a multiplexed batch. The batch's body is a <em>frame</em>: one line with a JSON
@@ -87,7 +87,7 @@ public final class MultiplexedRequest {
     public static List<MultiplexedRequest> parseFrame(byte[] frame) {
         List<MultiplexedRequest> requests = new ArrayList<>();
         long offset;
-        try (JsonParser parser = Json.FACTORY.createParser(frame)) {
+        try (JsonParser parser = Json.parser(frame)) {
             requireFrame(parser.nextToken() == JsonToken.START_ARRAY);
             while (parser.nextToken() == JsonToken.START_OBJECT) {
                 requests.add(read(requests.size(), parser));
@@ -96,7 +96,7 @@ public final class MultiplexedRequest {
             offset = parser.currentLocation().getByteOffset();
             requireFrame(parser.currentToken() == JsonToken.END_ARRAY && !requests.isEmpty());
             requireFrame(offset > 0 && offset < frame.length && frame[(int) offset++] == '\n');
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw Json.notJson(e);
         }
         long bodyBytes = 0;
@@ -118,7 +118,7 @@ public final class MultiplexedRequest {
         return requests;
     }
 
-    private static MultiplexedRequest read(int index, JsonParser parser) throws IOException {
+    private static MultiplexedRequest read(int index, JsonParser parser) {
         if (index == MAX_REQUESTS) {
             throw new RequestRejectedException(
                     Problem.of(
@@ -127,7 +127,7 @@ public final class MultiplexedRequest {
                             .with("limit", MAX_REQUESTS));
         }
         MultiplexedRequest request = new MultiplexedRequest(index);
-        for (String name; (name = parser.nextFieldName()) != null; ) {
+        for (String name; (name = parser.nextName()) != null; ) {
             JsonToken token = parser.nextToken();
             Field field = Field.named(name);
             if (name.equals("length")) {
@@ -138,7 +138,7 @@ public final class MultiplexedRequest {
             } else if (field != null
                     && token == JsonToken.VALUE_STRING
                     && request.field(field) == null) {
-                request.fields.put(field, parser.getText());
+                request.fields.put(field, parser.getString());
             } else {
                 request.invalidField = name;
                 parser.skipChildren();

@@ -1,6 +1,5 @@
 package coterie.http.keys.body;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.cluster.api.FeedOutcome;
 import coterie.cluster.api.RangeOutcome;
 import coterie.cluster.api.ReadOutcome;
@@ -16,6 +15,7 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
@@ -26,6 +26,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Serializes all siblings of a key as one JSON document. The single value of a strong key uses the
@@ -70,7 +71,7 @@ public final class ObjectDocument {
     public static byte[] toJson(Key key, String token, Siblings stored, Siblings siblings) {
         return Json.write(json -> {
             startKeyObject(key, json);
-            json.writeStringField("context", token);
+            json.writeStringProperty("context", token);
             writeSiblings(stored, siblings, false, json);
             json.writeEndObject();
         });
@@ -80,10 +81,10 @@ public final class ObjectDocument {
     public static byte[] toJson(Key key, String version, Content content) {
         return Json.write(json -> {
             startKeyObject(key, json);
-            json.writeStringField("version", version);
-            json.writeArrayFieldStart("siblings");
+            json.writeStringProperty("version", version);
+            json.writeArrayPropertyStart("siblings");
             json.writeStartObject();
-            json.writeStringField("contentType", content.contentType());
+            json.writeStringProperty("contentType", content.contentType());
             writeValue(content, false, json);
             json.writeEndObject();
             json.writeEndArray();
@@ -95,7 +96,7 @@ public final class ObjectDocument {
     public static byte[] toJson(List<Key> keys, Map<Key, StrongOutcome.Found> values) {
         return Json.write(json -> {
             json.writeStartObject();
-            json.writeArrayFieldStart("keys");
+            json.writeArrayPropertyStart("keys");
             for (Key key : keys) {
                 startKeyObject(key, json);
                 writeState(key, null, values.get(key), false, json);
@@ -111,7 +112,7 @@ public final class ObjectDocument {
         return Json.write(json -> {
             startKeyObject(event.key(), json);
             if (event.isDeleted()) {
-                json.writeBooleanField("deleted", true);
+                json.writeBooleanProperty("deleted", true);
             } else {
                 writeState(event.key(), event.ordinaryValue(), event.strongValue(), true, json);
             }
@@ -123,7 +124,7 @@ public final class ObjectDocument {
     public static byte[] toJson(RangeOutcome.Page page) {
         return Json.write(json -> {
             json.writeStartObject();
-            json.writeArrayFieldStart("keys");
+            json.writeArrayPropertyStart("keys");
             for (RangeOutcome.Entry entry : page.entries()) {
                 startKeyObject(entry.key(), json);
                 writeState(entry.key(), entry.ordinaryValue(), entry.strongValue(), false, json);
@@ -132,20 +133,20 @@ public final class ObjectDocument {
             json.writeEndArray();
             byte[] next = page.next();
             if (next != null) {
-                json.writeStringField("next", PercentEncoding.encode(next));
+                json.writeStringProperty("next", PercentEncoding.encode(next));
             }
             if (page.coverage().isPartial()) {
-                json.writeBooleanField("partial", true);
+                json.writeBooleanProperty("partial", true);
             }
             if (!page.coverage().missingReplicas().isEmpty()) {
-                json.writeArrayFieldStart("missingReplicas");
+                json.writeArrayPropertyStart("missingReplicas");
                 for (NodeId node : page.coverage().missingReplicas()) {
                     json.writeString(node.value());
                 }
                 json.writeEndArray();
             }
             if (!page.coverage().missingRegions().isEmpty()) {
-                json.writeArrayFieldStart("missingRegions");
+                json.writeArrayPropertyStart("missingRegions");
                 for (String region : page.coverage().missingRegions()) {
                     json.writeString(region);
                 }
@@ -160,32 +161,31 @@ public final class ObjectDocument {
             ReadOutcome.@Nullable Read read,
             StrongOutcome.@Nullable Found found,
             boolean isOneLine,
-            JsonGenerator json)
-            throws IOException {
+            JsonGenerator json) {
         if (read != null) {
-            json.writeStringField("context", ContextTokens.encode(key, read));
+            json.writeStringProperty("context", ContextTokens.encode(key, read));
             writeSiblings(read.siblings(), isOneLine, json);
         } else if (found != null) {
-            json.writeStringField("version", found.version().toString());
-            json.writeStringField("contentType", found.content().contentType());
+            json.writeStringProperty("version", found.version().toString());
+            json.writeStringProperty("contentType", found.content().contentType());
             writeValue(found.content(), isOneLine, json);
         }
     }
 
-    private static void writeExpiry(Value value, JsonGenerator json) throws IOException {
+    private static void writeExpiry(Value value, JsonGenerator json) {
         if (value.hasExpiry()) {
-            json.writeStringField("expiresAt", Json.formatTime(value.expiresAtMillis()));
+            json.writeStringProperty("expiresAt", Json.formatTime(value.expiresAtMillis()));
         }
     }
 
-    private static void startKeyObject(Key key, JsonGenerator json) throws IOException {
+    private static void startKeyObject(Key key, JsonGenerator json) {
         json.writeStartObject();
         writeKey(key, json);
     }
 
-    public static void writeKey(Key key, JsonGenerator json) throws IOException {
-        json.writeStringField("bucket", key.bucket());
-        json.writeStringField("key", PercentEncoding.encode(key.bytes()));
+    public static void writeKey(Key key, JsonGenerator json) {
+        json.writeStringProperty("bucket", key.bucket());
+        json.writeStringProperty("key", PercentEncoding.encode(key.bytes()));
     }
 
     /**
@@ -194,15 +194,13 @@ public final class ObjectDocument {
      * @param isOneLine whether the output must be a single line; a JSON value that fails {@link
      *     #canEmbedInOneLine} is then written as Base64
      */
-    public static void writeSiblings(Siblings stored, boolean isOneLine, JsonGenerator json)
-            throws IOException {
+    public static void writeSiblings(Siblings stored, boolean isOneLine, JsonGenerator json) {
         writeSiblings(stored, MapDocument.clientView(stored), isOneLine, json);
     }
 
     private static void writeSiblings(
-            Siblings stored, Siblings siblings, boolean isOneLine, JsonGenerator json)
-            throws IOException {
-        json.writeArrayFieldStart("siblings");
+            Siblings stored, Siblings siblings, boolean isOneLine, JsonGenerator json) {
+        json.writeArrayPropertyStart("siblings");
         for (Sibling sibling : siblings.values()) {
             write(sibling, stored, isOneLine, json);
         }
@@ -224,18 +222,17 @@ public final class ObjectDocument {
     }
 
     private static void write(
-            Sibling sibling, Siblings stored, boolean isOneLine, JsonGenerator json)
-            throws IOException {
+            Sibling sibling, Siblings stored, boolean isOneLine, JsonGenerator json) {
         json.writeStartObject();
-        json.writeStringField("dot", sibling.dot().toString());
+        json.writeStringProperty("dot", sibling.dot().toString());
         switch (sibling.value()) {
-            case Tombstone _ -> json.writeBooleanField("deleted", true);
-            case Content content -> json.writeStringField("contentType", content.contentType());
+            case Tombstone _ -> json.writeBooleanProperty("deleted", true);
+            case Content content -> json.writeStringProperty("contentType", content.contentType());
         }
         if (MapDocument.isLookalike(sibling, stored)) {
-            json.writeBooleanField("plain", true);
+            json.writeBooleanProperty("plain", true);
         }
-        json.writeStringField("writtenAt", Json.formatTime(sibling.writtenAtMillis()));
+        json.writeStringProperty("writtenAt", Json.formatTime(sibling.writtenAtMillis()));
         if (sibling.value() instanceof Content content) {
             writeValue(content, isOneLine, json);
         } else {
@@ -248,34 +245,37 @@ public final class ObjectDocument {
      * The value is the last field, so that a client can extract its exact bytes between the colon
      * and the closing brace.
      */
-    private static void writeValue(Content content, boolean isOneLine, JsonGenerator json)
-            throws IOException {
+    private static void writeValue(Content content, boolean isOneLine, JsonGenerator json) {
         writeExpiry(content, json);
         MediaType type = MediaType.of(content.contentType());
         byte[] bytes = content.bytes();
         if (type.isJson() && (!isOneLine || canEmbedInOneLine(bytes)) && isValidJson(bytes)) {
-            json.writeFieldName("json");
+            json.writeName("json");
             // The generator takes raw values only as text, which it would have to encode again.
             json.writeRawValue("");
             json.flush();
-            ((OutputStream) json.getOutputTarget()).write(bytes);
+            try {
+                ((OutputStream) json.streamWriteOutputTarget()).write(bytes);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
             return;
         }
         Charset charset = type.charset();
         boolean isText = type.isText() && !isFullOfControlCharacters(bytes, charset);
         if (isText && StandardCharsets.UTF_8.equals(charset) && isAscii(bytes)) {
-            json.writeFieldName("text");
+            json.writeName("text");
             json.writeUTF8String(bytes, 0, content.sizeBytes());
             return;
         }
         String text =
                 isText && charset != null && charset.canEncode() ? decode(bytes, charset) : null;
         if (text != null && Arrays.equals(text.getBytes(charset), bytes)) {
-            json.writeStringField("text", text);
+            json.writeStringProperty("text", text);
         } else {
             // Uses the JDK's vectorized Base64 encoder, which is faster than Jackson's.
             byte[] encoded = Base64.getEncoder().encode(bytes);
-            json.writeFieldName("base64");
+            json.writeName("base64");
             json.writeRawUTF8String(encoded, 0, encoded.length);
         }
     }

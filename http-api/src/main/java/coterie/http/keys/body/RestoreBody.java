@@ -2,10 +2,6 @@ package coterie.http.keys.body;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.register.RequestId;
 import coterie.cluster.transport.PeerSettings;
@@ -15,26 +11,19 @@ import coterie.http.protocol.RequestRejectedException;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Parses all values of a key, which a restore or an import stores at once. */
 public final class RestoreBody {
 
     private static final List<String> FIELDS =
             List.of("contentType", "base64", "map", "delete", "expiresAt");
-
-    private static final JsonFactory FACTORY =
-            Json.FACTORY
-                    .rebuild()
-                    .streamReadConstraints(
-                            StreamReadConstraints.builder()
-                                    .maxStringLength(Integer.MAX_VALUE)
-                                    .build())
-                    .build();
 
     /** The space in a message for a value's dot, times and lengths. */
     private static final int VALUE_OVERHEAD_BYTES = 40;
@@ -70,7 +59,7 @@ public final class RestoreBody {
      */
     public static KeyWrite parse(byte[] json, int maxValueBytes) {
         RestoreBody body = new RestoreBody(maxRecordBytes(maxValueBytes));
-        try (JsonParser parser = FACTORY.createParser(json)) {
+        try (JsonParser parser = Json.parser(json)) {
             boolean isArray = parser.nextToken() == JsonToken.START_ARRAY;
             for (int index = 0; isArray && parser.nextToken() != JsonToken.END_ARRAY; index++) {
                 body.read(KeyEntry.read("value " + index, FIELDS, parser, json));
@@ -79,13 +68,13 @@ public final class RestoreBody {
                 throw RequestRejectedException.badRequest(
                         "the body must be one JSON array with at least one value");
             }
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw Json.notJson(e);
         }
         return new KeyWrite.Restore(body.values, body.mapExpiresAtMillis);
     }
 
-    private void read(KeyEntry entry) throws IOException {
+    private void read(KeyEntry entry) {
         if (Stream.of("base64", "map", "delete")
                         .filter(name -> entry.optional(name) != null)
                         .count()

@@ -1,6 +1,5 @@
 package coterie.simulator.command;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
 import coterie.cli.command.ToolCommands;
@@ -25,6 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The {@code ./coterie protocol} command, which shows a scenario of a protocol step by step. */
 @Command(
@@ -136,7 +136,11 @@ public final class ProtocolCommand implements Subcommand {
     }
 
     private static String json(SequenceChart chart) {
-        return new ObjectMapper().valueToTree(chart.trace()).toPrettyString() + "\n";
+        return JsonMapper.builderWithJackson2Defaults()
+                        .build()
+                        .valueToTree(chart.trace())
+                        .toPrettyString()
+                + "\n";
     }
 
     /** Returns all demos, keyed by protocol and then by scenario. */

@@ -3,8 +3,6 @@ package coterie.simulator.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.Main;
 import coterie.ring.golden.Golden;
 import coterie.simulator.consensus.ProtocolDemo;
@@ -23,6 +21,8 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 @Tag("ci")
 class ProtocolCommandTest {
@@ -67,7 +67,7 @@ class ProtocolCommandTest {
                         new ObjectMapper()
                                 .readTree(json.toFile())
                                 .path("steps")
-                                .findValuesAsText("text");
+                                .findValuesAsString("text");
                 assertThat(text).containsSubsequence(steps);
                 assertThat(
                                 DocumentBuilderFactory.newInstance()
