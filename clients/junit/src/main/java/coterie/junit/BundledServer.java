@@ -16,8 +16,6 @@ import java.util.zip.ZipInputStream;
 /** Runs the launcher and the server that this jar contains, from a temporary directory. */
 final class BundledServer {
 
-    private static final int SERVER_JAVA_VERSION = 25;
-
     /**
      * The shell deletes the directory, because it outlives a test JVM that is killed. The trap lets
      * it survive a signal to the process group, such as Ctrl-C, and a closed log.
@@ -81,8 +79,6 @@ final class BundledServer {
         environment.put("COTERIE_PREPARE", "no");
         // The data and the unpacked native libraries go to java.io.tmpdir.
         environment.put("JDK_JAVA_OPTIONS", JVM_FLAGS + " \"-Djava.io.tmpdir=" + directory + "\"");
-        if (Runtime.version().feature() >= SERVER_JAVA_VERSION) {
-            environment.put("JAVA_HOME", System.getProperty("java.home"));
-        }
+        environment.put("JAVA_HOME", System.getProperty("java.home"));
     }
 }
