@@ -60,8 +60,7 @@ final class ReadBeforeWrite {
     }
 
     /**
-     * Whether the write must read the key first. For a map update, {@link WriteAttempt} does the
-     * read.
+     * Whether the write must read the key first. For a map update, {@link MapSteps} does the read.
      */
     static boolean isNeeded(PutRequest request, QuorumSpec quorum, BucketProperties bucket) {
         boolean isSessionPut =

@@ -7,24 +7,19 @@ import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.BucketProperties;
-import coterie.cluster.bucket.ExtraQuorum;
-import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.shard.Claim;
 import coterie.cluster.shard.PeerMonitor;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.Key;
-import coterie.ring.PartitionId;
 import coterie.ring.Target;
-import coterie.storage.map.EntrySearch;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.update.Change;
 import coterie.storage.update.CoordinatedWrite;
 import coterie.storage.update.EarlierAttempt;
 import coterie.storage.update.HybridClock;
-import coterie.storage.update.MapWrite;
 import coterie.storage.update.Merge;
 import coterie.storage.update.RemovalPolicy;
 import coterie.storage.update.Update;
@@ -44,9 +39,10 @@ import org.jspecify.annotations.Nullable;
  * storage, which a {@link WriteOperation} applies and replicates.
  *
  * <p>This replica may have missed writes. If the update depends on them, the key is read first.
+ * {@link MapSteps} decides that for the update of a map.
  */
 final class WriteAttempt {
-    private static final Failure DAMAGED =
+    static final Failure DAMAGED =
             new Failure.NotReady("the replica may have lost the map to corruption");
 
     private final Coordinator coordinator;
@@ -102,7 +98,8 @@ final class WriteAttempt {
     void start() {
         switch (request.action()) {
             case KeyWrite.Store(Value value) -> unlessRepeated(() -> store(value));
-            case KeyWrite.UpdateMap(MapUpdate update) -> unlessLost(() -> updateMap(update));
+            case KeyWrite.UpdateMap(MapUpdate update) ->
+                    new MapSteps(this, shard, request, quorum, update).start();
             case KeyWrite.Restore restore -> restore(restore);
             case KeyWrite.StoreTouched(Siblings siblings) -> touch(siblings);
             case KeyWrite.StoreTouchedDelta(SiblingsDelta delta) -> touch(delta);
@@ -134,15 +131,13 @@ final class WriteAttempt {
                         local -> {
                             Siblings touched = delta.fillInOmittedValues(local.siblings());
                             if (touched == null) {
-                                coordinator.read(
-                                        request.precedingRead(
-                                                request.context(), quorum, remainingNanos()),
+                                read(
+                                        request.context(),
                                         rules().forPrecedingRead(quorum, request.options().r()),
-                                        ReadPurpose.RETURN,
-                                        onSuccess(read -> {
+                                        read -> {
                                             readSiblings = read.siblings();
                                             start();
-                                        }));
+                                        });
                             } else {
                                 touch(touched);
                             }
@@ -190,7 +185,7 @@ final class WriteAttempt {
         }
     }
 
-    private Claim claim() {
+    Claim claim() {
         Key key = request.key();
         return shard.trust()
                 .evidenceFor(shard.rings().partitionOf(key), key.bucket(), quorum.n(), 1)
@@ -271,97 +266,6 @@ final class WriteAttempt {
                 request.options().keepsExpiry());
     }
 
-    /**
-     * A removal must know which entries exist. An update with a context or in a session must follow
-     * the client's earlier writes, a new expiry or assignment must follow the earlier ones, and a
-     * request id may have been used at another replica.
-     */
-    private void updateMap(MapUpdate update) {
-        boolean isUnread = readSiblings == null;
-        if (update.needsClusterTime() && lacksClusterTime()) {
-            listener.onEnded(Failure.NotReady.NO_CLUSTER_TIME);
-        } else if (isUnread && update.hasRemovals() && request.context() == null) {
-            readForRemovals();
-        } else if (isUnread
-                && (request.context() != null || quorum.kind() == Quorum.Kind.SESSION)) {
-            read();
-        } else if (isUnread && update.assigns() && !shard.storesReceipts()) {
-            readMajority(ReadPurpose.MERGE, needsMajority(), this::restartWith);
-        } else if (isUnread
-                && (update.expiresAtMillis().isPresent()
-                        || update.receipt() != null
-                        || update.assigns())) {
-            readMajority(
-                    ReadPurpose.REPLACE,
-                    EntrySearch.selectionFor(update),
-                    needsMajority(),
-                    selected -> ifStillPrimary(() -> writeMap(update, selected)));
-        } else {
-            writeMap(update, Siblings.NONE);
-        }
-    }
-
-    /**
-     * Runs a map update, unless corruption may have destroyed the map. An update that found no
-     * record would begin a new map and hide the loss, of which only other replicas may know. So a
-     * replica that is new, unverified or damaged, and has no record, reads from the others first.
-     */
-    private void unlessLost(Runnable update) {
-        Key key = request.key();
-        PartitionId partition = shard.rings().partitionOf(key);
-        Claim claim = claim();
-        boolean mayBeNewReplica =
-                bucket.lowestN() < bucket.n()
-                        || !shard.placement()
-                                .readReplicas(partition)
-                                .contains(shard.self(), quorum.n());
-        boolean mayMissLoss = mayBeNewReplica || claim.mayBeLost();
-        if (readSiblings != null || (!mayMissLoss && claim == Claim.COMPLETE)) {
-            update.run();
-            return;
-        }
-        Consumer<Siblings> onFound =
-                found -> {
-                    if (found.context().isEmpty() && claim.mayBeLost()) {
-                        listener.onEnded(DAMAGED);
-                    } else {
-                        ifStillPrimary(update);
-                    }
-                };
-        shard.engine()
-                .read(
-                        key,
-                        local -> {
-                            if (local.siblings().hasNoWrite()) {
-                                // A replica that is merely unverified has no reason to suspect a
-                                // loss, so it waits only for responsive replicas.
-                                readMajority(
-                                        mayMissLoss ? ReadPurpose.MERGE : ReadPurpose.FIND_LOSS,
-                                        mayMissLoss && needsMajority(),
-                                        onFound);
-                            } else {
-                                onFound.accept(local.siblings());
-                            }
-                        });
-    }
-
-    private void writeMap(MapUpdate update, Siblings readSelection) {
-        MapWrite write =
-                new MapWrite(
-                        update,
-                        Objects.requireNonNullElse(readSiblings, Siblings.NONE),
-                        readSelection,
-                        request.context(),
-                        request.options().observed().counters(),
-                        shard.environment().wallMillis(),
-                        quorum.maxReplicaCount(),
-                        shard.clusterClock().millis(),
-                        shard.clusterClock().upperBoundMillis(),
-                        MapUpdate.MAX_ENTRIES,
-                        request.options().attempt());
-        newOperation().onMismatch(_ -> catchUp()).start(write, write.readSiblings());
-    }
-
     /** Replaces the key's values. A map needs cluster time for its expiry and its request ids. */
     private void restore(KeyWrite.Restore restore) {
         boolean isMap = restore.values().stream().anyMatch(Value::isMapEntry);
@@ -406,40 +310,36 @@ final class WriteAttempt {
     }
 
     /** Reads as a client would, and fails without R replies. */
-    private void read() {
-        coordinator.read(
-                request.precedingRead(request.context(), quorum, remainingNanos()),
+    void read() {
+        read(
+                request.context(),
                 rules().forPrecedingRead(quorum, rules().defaultR(quorum)),
-                ReadPurpose.RETURN,
-                onSuccess(read -> restartWith(read.siblings())));
+                read -> restartWith(read.siblings()));
     }
 
-    /**
-     * Reads the map to find the entries that the update removes. A lower R in the request lowers
-     * the read's quorum. A higher R is required only if it promises an overlap. Otherwise it is
-     * only expected, and the update continues without it.
-     */
-    private void readForRemovals() {
-        ReplicaCount r = request.options().r();
-        ReplicaCount defaultR = rules().defaultR(quorum);
-        QuorumSpec readQuorum =
-                r != null
-                                && r.resolve(quorum.n()) > defaultR.resolve(quorum.n())
-                                && !rules().promisesOverlap(quorum, r)
-                        ? rules().forPrecedingRead(quorum, null)
-                                .with(ExtraQuorum.expected(quorum.n(), r))
-                        : rules().forPrecedingRead(quorum, r);
-        coordinator.read(
-                request.precedingRead(null, quorum, remainingNanos()),
+    /** Reads the entries that a map update removes. If the read is partial, so is the write. */
+    void readForRemovals(QuorumSpec readQuorum) {
+        read(
+                null,
                 readQuorum,
-                ReadPurpose.RETURN,
-                onSuccess(read -> {
+                read -> {
                     removalRead = read;
                     restartWith(read.siblings());
-                }));
+                });
     }
 
-    private void catchUp() {
+    private void read(
+            @Nullable CausalContext context,
+            QuorumSpec readQuorum,
+            Consumer<ReadOutcome.Read> next) {
+        coordinator.read(
+                request.precedingRead(context, quorum, remainingNanos()),
+                readQuorum,
+                ReadPurpose.RETURN,
+                onSuccess(next));
+    }
+
+    void catchUp() {
         if (readSiblings != null) {
             listener.onEnded(DAMAGED);
             return;
@@ -447,7 +347,7 @@ final class WriteAttempt {
         readMajority(ReadPurpose.MERGE, needsMajority(), this::restartWith);
     }
 
-    private boolean needsMajority() {
+    boolean needsMajority() {
         return quorum.resolve(rules().memberCount()).isStrictMajority();
     }
 
@@ -455,11 +355,11 @@ final class WriteAttempt {
      * Reads the key from a majority. If fewer replicas reply, the write fails only if it needs a
      * majority itself. Otherwise it continues with what was found.
      */
-    private void readMajority(ReadPurpose purpose, boolean needsMajority, Consumer<Siblings> next) {
+    void readMajority(ReadPurpose purpose, boolean needsMajority, Consumer<Siblings> next) {
         readMajority(purpose, null, needsMajority, next);
     }
 
-    private void readMajority(
+    void readMajority(
             ReadPurpose purpose,
             @Nullable EntrySelection selection,
             boolean needsMajority,
@@ -493,12 +393,12 @@ final class WriteAttempt {
         };
     }
 
-    private void restartWith(Siblings siblings) {
+    void restartWith(Siblings siblings) {
         readSiblings = siblings;
         ifStillPrimary(this::start);
     }
 
-    private void ifStillPrimary(Runnable next) {
+    void ifStillPrimary(Runnable next) {
         if (coordinator.isPrimary(request.key(), quorum)) {
             next.run();
         } else {
@@ -506,7 +406,7 @@ final class WriteAttempt {
         }
     }
 
-    private WriteOperation newOperation() {
+    WriteOperation newOperation() {
         return new WriteOperation(
                         coordinator,
                         request.withTimeout(remainingNanos()),
@@ -517,7 +417,19 @@ final class WriteAttempt {
                 .prepare(patienceNanos, () -> listener.onEnded(null));
     }
 
-    private QuorumRules rules() {
+    void fail(Failure failure) {
+        listener.onEnded(failure);
+    }
+
+    @Nullable Siblings readSiblings() {
+        return readSiblings;
+    }
+
+    BucketProperties bucket() {
+        return bucket;
+    }
+
+    QuorumRules rules() {
         return QuorumRules.of(shard, bucket, quorum.kind(), null);
     }
 
@@ -530,7 +442,7 @@ final class WriteAttempt {
                 && !(request.action() instanceof KeyWrite.UpdateMap);
     }
 
-    private boolean lacksClusterTime() {
+    boolean lacksClusterTime() {
         return shard.clusterClock().trustedMillisOrRequestGrant() == Value.NO_TIME;
     }
 
