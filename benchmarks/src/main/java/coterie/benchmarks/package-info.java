@@ -1,5 +1,5 @@
 /**
- * Load tests, micro-benchmarks and the commands that run long simulations.
+ * The command {@code bench}: load tests, micro-benchmarks and comparisons with other stores.
  *
  * <p>No other module depends on it.
  */

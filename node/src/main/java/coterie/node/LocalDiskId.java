@@ -64,7 +64,10 @@ final class LocalDiskId {
         return isPositionKnown;
     }
 
-    /** An unregistered disk has never voted, so a new id costs it nothing. */
+    /**
+     * Whether the metadata has registered a disk for this node. Otherwise the node has never voted,
+     * so it can take a new id without losing any votes.
+     */
     private boolean canKeepId() {
         ClusterMetadata metadata = firstShard.context().rings().metadata();
         return metadata.strong().disks().containsKey(firstShard.context().self());

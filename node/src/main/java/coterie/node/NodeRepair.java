@@ -28,7 +28,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node-wide part of repair: anti-entropy rounds, hint ages, and the shards' combined status.
+ * Holds the background tasks that run once for each node, on its first shard: the timer of
+ * anti-entropy rounds, the reports of lag and hint ages, and the waits that end a change of n or w.
+ * It also starts repairs and scrubs on all shards, and sums their status.
  */
 public final class NodeRepair {
 

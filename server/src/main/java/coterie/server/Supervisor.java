@@ -130,7 +130,10 @@ public final class Supervisor {
         return isRunning;
     }
 
-    /** The same settings have worked before, so a failure is likely to pass. */
+    /**
+     * Returns whether the server has started. It has run with the same settings before, so a
+     * failure is probably temporary, and is only logged.
+     */
     private boolean tryStart() {
         try {
             server = Server.start(identity, settings, host, network);

@@ -5,8 +5,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The commands of the benchmarks module. The launcher builds and loads that module only to run one
- * of them, so placeholders list them in the main help.
+ * The commands of the modules {@code benchmarks} and {@code simulator/commands}. The launcher
+ * builds and loads these modules only to run one of them, so placeholders list them in the main
+ * help.
  */
 public final class ToolCommands {
 

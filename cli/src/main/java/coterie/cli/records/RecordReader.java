@@ -19,7 +19,7 @@ public interface RecordReader {
     /**
      * Returns the next record, or null at the end.
      *
-     * @throws ProblemException if this record cannot be parsed
+     * @throws coterie.cli.api.ProblemException if this record cannot be parsed
      * @throws IOException if the rest of the file cannot be read
      */
     @Nullable InputRecord next() throws IOException;

@@ -4,9 +4,9 @@ import coterie.ring.Replicas;
 import java.util.List;
 
 /**
- * How far a reader can trust a replica that does not find a key: the key may be absent, or the
- * replica may have lost it. {@link Evidence} is the only rule that decides this, and {@code
- * docs/internals/repair.md} explains it.
+ * A replica's statement of how complete its copy of a partition is. If the replica does not find a
+ * key, the claim tells a reader whether the key is absent or may have been lost. {@link Evidence}
+ * holds the facts from which a claim follows, and {@code docs/internals/repair.md} explains them.
  */
 public enum Claim {
     /** The replica has all that it ever stored. */

@@ -5,9 +5,9 @@
  * coterie.cluster.transport.ShardLoop}, then {@link coterie.cluster.transport.OutgoingConnection},
  * {@link coterie.cluster.transport.IncomingConnection} and {@link
  * coterie.cluster.transport.Handshake}. {@link coterie.cluster.transport.NonMemberCall} sends a
- * request to a cluster from outside it. {@code replication/WIRE-FORMAT.md} describes the encoding.
- * The package neither interprets payloads nor decides membership. It carries messages between
- * members, and reports which are reachable.
+ * request to a cluster from outside it. {@code cluster/WIRE-FORMAT.md} describes the encoding. The
+ * package neither interprets payloads nor decides membership. It carries messages between members,
+ * and reports which are reachable.
  */
 @NullMarked
 package coterie.cluster.transport;

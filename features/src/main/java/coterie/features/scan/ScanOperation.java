@@ -10,9 +10,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The rule by which listings and range reads leave a replica.
+ * The base class of listings and range reads. It holds their time limits, probes the replicas that
+ * have not replied, and decides when to stop waiting for one.
  *
- * <p>A scan may rightly take long, but a node that is only busy with one responds to a probe. A
+ * <p>A healthy scan can be slow, but a node that is only busy with one responds to a probe. A
  * replica is <em>stalled</em> if it misses a probe, or if {@link PeerMonitor} finds it
  * unresponsive.
  */

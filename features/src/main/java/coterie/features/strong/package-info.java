@@ -1,7 +1,6 @@
 /**
- * Serves strong keys. It carries the requests of {@link coterie.replication.strong.register}
- * between nodes, and ensures that a replica's promises and votes survive a crash before they are
- * sent.
+ * Serves strong keys. It carries the requests of {@link coterie.features.strong.register} between
+ * nodes, and ensures that a replica's promises and votes survive a crash before they are sent.
  *
  * <p>{@link coterie.features.strong.StrongShard} is the entry point. A request passes through
  * {@link coterie.features.strong.StrongCoordinator} to {@link coterie.features.strong.StrongRead}

@@ -80,7 +80,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Golden tests of the wire format. It must stay stable, because nodes of different versions
- * communicate during an upgrade. {@code replication/WIRE-FORMAT.md} explains the bytes.
+ * communicate during an upgrade. {@code cluster/WIRE-FORMAT.md} explains the bytes.
  */
 class MessageLayoutTest {
 

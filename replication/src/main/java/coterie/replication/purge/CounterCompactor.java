@@ -35,7 +35,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps map counters small by summing their partial totals into one, which is called {@link
+ * Keeps map counters small by summing their partial totals into one, which is called {@code
  * CounterFolding}. It relies on the same {@link PurgeProof} as tombstone purging. Only a
  * partition's first primary folds, because two concurrent folds could count a total twice.
  */

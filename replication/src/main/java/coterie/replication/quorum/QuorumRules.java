@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A read that decides what a write replaces overlaps the bucket's writes. If those may be
  *       sloppy, it also covers a majority of the primaries.
- *   <li>During a {@link QuorumChange}, reads also overlap the writes of the earlier settings, and
+ *   <li>During a {@code QuorumChange}, reads also overlap the writes of the earlier settings, and
  *       writes also meet those settings, which other nodes may still use.
  * </ol>
  *

@@ -164,8 +164,8 @@ public abstract class ReplicationOperation<T> extends Operation<T>
     }
 
     /**
-     * A rejection by a peer with a newer ring is not a failure: {@link #onRingChanged} follows once
-     * that ring is fetched.
+     * A rejection by a peer with a newer ring is not a failure: {@link Operation#onRingChanged}
+     * follows once that ring is fetched.
      */
     @Override
     public final void onRejected(NodeId from, PeerReply.Refused rejection) {

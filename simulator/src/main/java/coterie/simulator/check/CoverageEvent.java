@@ -2,7 +2,7 @@ package coterie.simulator.check;
 
 /**
  * Rare failures that the simulator records, so that tests can confirm that it produces them. {@link
- * coterie.replication.Event} serves the same purpose for events inside nodes.
+ * coterie.cluster.environment.Event} serves the same purpose for events inside nodes.
  */
 public enum CoverageEvent {
     CLOCK_AN_HOUR_OFF,

@@ -6,7 +6,7 @@
  * <p>Read {@link coterie.simulator.consensus.ConsensusSimulation}, {@link
  * coterie.simulator.consensus.ConsensusChecker}, {@link coterie.simulator.consensus.ConsensusHost}
  * and {@link coterie.simulator.consensus.ConsensusNemesis}. A run is a function of its seed. This
- * package uses only the public API of {@link coterie.consensus.LogNode}.
+ * package uses only the public API of {@link coterie.consensus.member.LogNode}.
  */
 @NullMarked
 package coterie.simulator.consensus;

@@ -11,10 +11,10 @@ import coterie.storage.merkle.VersionDigest;
  */
 public record DeletedRun(int keys, VersionDigest digest) {
 
-    /** As the maximum length of a run: returns each deleted key separately. */
+    /** The {@link RangeScan#maxRunKeys} of a scan that returns each deleted key separately. */
     public static final int DISABLED = 0;
 
-    /** As the maximum length of a run: no limit. */
+    /** The {@link RangeScan#maxRunKeys} of a scan whose runs can have any length. */
     public static final int UNLIMITED = Integer.MAX_VALUE;
 
     /** A page ends after this many runs of the maximum length. */

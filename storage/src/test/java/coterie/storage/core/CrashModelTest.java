@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Runs random writes, flushes, shutdowns and crashes (some during a sync or commit) against an
  * in-memory model. Each write commits two keys. Acknowledged writes must survive, and other writes
- * must survive for both keys or neither. {@link SimulatedShard} also checks that each restart
+ * must survive for both keys or neither. {@code SimulatedShard} also checks that each restart
  * recovers exactly the data that reached the disk.
  */
 class CrashModelTest {

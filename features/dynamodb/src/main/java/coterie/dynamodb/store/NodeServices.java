@@ -15,10 +15,10 @@ public interface NodeServices {
     /** False while the node waits for the migration of an older cluster. */
     boolean isServing();
 
-    /** The cluster time, or {@link Value#NO_TIME} until the node has received it. */
+    /** The cluster time, or {@code Value.NO_TIME} until the node has received it. */
     long clusterMillis();
 
-    /** The cluster time by which values expire, or {@link Value#NO_TIME} while it is in doubt. */
+    /** The cluster time by which values expire, or {@code Value.NO_TIME} while it is in doubt. */
     long expiryMillis();
 
     /** Whether all members can tell that a stored item has expired; see {@link ItemExpiry}. */

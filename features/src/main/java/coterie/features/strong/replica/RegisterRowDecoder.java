@@ -38,7 +38,9 @@ public final class RegisterRowDecoder {
         StoredPartition stored =
                 content == null ? null : StoredPartition.decode(new RegisterRow.Present(content));
         if (disk == null) {
-            // It has never voted, unless the row is newer than the metadata.
+            // A primary without a registered disk has never voted, so it has lost nothing. If it
+            // has
+            // a row nevertheless, the metadata is older than the row, and the row decides.
             PartitionState state = stored == null ? null : stored.state();
             return state == null || state.isComplete();
         }
