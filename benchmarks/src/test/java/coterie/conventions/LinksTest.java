@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -32,6 +33,25 @@ class LinksTest {
     private static final String INSTALLED = "/usr/share/coterie/";
 
     private static final Pattern TEST_NAME = Pattern.compile("`([A-Z]\\w*Test)`");
+
+    private static final Pattern LINKED_NAME =
+            Pattern.compile("(?:\\{@link(?:plain)?|\\{@value|@see|@throws) +([\\w.#]+)");
+    private static final Pattern NAME_AS_CODE = Pattern.compile("\\{@code +([\\w.#]+)[}(]");
+
+    /** What comments show as code, but is no package or type of Coterie and occurs in no code. */
+    private static final Pattern OTHER_NAME =
+            Pattern.compile(
+                    "CLOCK_\\w+|(Get|Put|Delete)Object|EventSource|coterie\\.(collected|lives)");
+
+    /** Matches a path that begins at the top of the repository, or leads to a page or source. */
+    private static final Pattern FILE_PATH =
+            Pattern.compile(
+                    "(?<![\\w./:-])((?:%s|clients|docs|packaging|samples|\\.ci)/[\\w./-]*\\w"
+                                    .formatted(String.join("|", Repository.MODULES))
+                            + "|[\\w./-]*\\w\\.md\\b|\\w[\\w.-]*/[\\w./-]*\\.(?:java|sh|py|ts)\\b)");
+
+    private static final List<CommentedSource> SOURCES =
+            Repository.sources().stream().map(CommentedSource::read).toList();
 
     /** The directories outside the modules' sources whose files are shipped. */
     private static final List<String> PACKAGED =
@@ -101,6 +121,41 @@ class LinksTest {
             }
         }
         assertThat(missing).isEmpty();
+    }
+
+    @Test
+    void everyNameMentionedInCommentsExists() {
+        Names names = new Names(SOURCES);
+        assertThat(unresolved(LINKED_NAME, (source, name) -> names.exists(name, source, true)))
+                .as("links to what is missing or not imported")
+                .isEmpty();
+        BiPredicate<CommentedSource, String> exists =
+                (source, name) ->
+                        OTHER_NAME.matcher(name).matches() || names.exists(name, source, false);
+        assertThat(unresolved(NAME_AS_CODE, exists)).isEmpty();
+    }
+
+    @Test
+    void everyPathMentionedInCommentsExists() {
+        assertThat(unresolved(FILE_PATH, (_, path) -> isInRepository(path))).isEmpty();
+    }
+
+    /** Comments name the manual's pages without their directory, too. */
+    private static boolean isInRepository(String path) {
+        return Files.exists(Repository.ROOT.resolve(path))
+                || Files.exists(Repository.ROOT.resolve("docs").resolve(path));
+    }
+
+    private static List<String> unresolved(
+            Pattern pattern, BiPredicate<CommentedSource, String> resolves) {
+        List<String> broken = new ArrayList<>();
+        for (CommentedSource source : SOURCES) {
+            source.mentions(pattern)
+                    .filter(mention -> !resolves.test(source, mention))
+                    .map(mention -> Repository.ROOT.relativize(source.path()) + ": " + mention)
+                    .forEach(broken::add);
+        }
+        return broken;
     }
 
     private static List<Path> filesIn(String directory) throws IOException {
