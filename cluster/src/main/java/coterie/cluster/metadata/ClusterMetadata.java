@@ -1,21 +1,18 @@
 package coterie.cluster.metadata;
 
+import static coterie.cluster.metadata.CommandResult.accepted;
+
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.QuorumChange;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
-import coterie.ring.Member;
 import coterie.ring.Membership;
-import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.ring.PendingRingChange;
-import coterie.ring.PendingRingChange.PostponedChange;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
 import coterie.ring.RingChangeResult.Reason;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -61,35 +58,13 @@ public record ClusterMetadata(
 
     public static final int MAX_CREDENTIALS = 1_000;
 
-    /** More fencing tokens than a lock issues in 30 years at 100 per second. */
-    private static final long TOKENS_SKIPPED_BY_LOSS = 100_000_000_000L;
-
     public ClusterMetadata {
         credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
     }
 
-    /** Creates metadata without a cluster id or strong keys. */
-    public ClusterMetadata(
-            Membership membership,
-            SortedMap<NodeId, MemberAddress> addresses,
-            SortedMap<String, BucketProperties> buckets) {
-        this(
-                membership,
-                addresses,
-                BucketTable.of(buckets),
-                null,
-                StrongKeyMetadata.NONE,
-                new TreeMap<>(),
-                LeaseMetadata.DEFAULT,
-                MemberDirectories.NONE,
-                RangeLosses.NONE,
-                ClusterVersion.PREVIOUS,
-                false);
-    }
-
     /** A mutable copy, so that only this class lists all components. */
-    private final class Builder {
+    final class Builder {
         Membership membership = membership();
         SortedMap<NodeId, MemberAddress> addresses = addresses();
         BucketTable buckets = buckets();
@@ -101,33 +76,39 @@ public record ClusterMetadata(
         RangeLosses losses = losses();
         ClusterVersion version = version();
         boolean isSloppyByDefault = isSloppyByDefault();
-
-        ClusterMetadata build() {
-            return new ClusterMetadata(
-                    membership,
-                    addresses,
-                    buckets,
-                    id,
-                    strong,
-                    credentials,
-                    lease,
-                    directories,
-                    losses,
-                    version,
-                    isSloppyByDefault);
-        }
     }
 
-    private ClusterMetadata changed(Consumer<Builder> change) {
-        Builder builder = new Builder();
-        change.accept(builder);
-        return builder.build();
+    ClusterMetadata changed(Consumer<Builder> change) {
+        Builder copy = new Builder();
+        change.accept(copy);
+        return new ClusterMetadata(
+                copy.membership,
+                copy.addresses,
+                copy.buckets,
+                copy.id,
+                copy.strong,
+                copy.credentials,
+                copy.lease,
+                copy.directories,
+                copy.losses,
+                copy.version,
+                copy.isSloppyByDefault);
     }
 
     /** Returns the metadata of a newly bootstrapped cluster. */
     public static ClusterMetadata initial(Ring ring, Map<NodeId, MemberAddress> addresses) {
         return new ClusterMetadata(
-                Membership.initial(ring), new TreeMap<>(addresses), new TreeMap<>());
+                Membership.initial(ring),
+                new TreeMap<>(addresses),
+                BucketTable.of(Map.of()),
+                null,
+                StrongKeyMetadata.NONE,
+                new TreeMap<>(),
+                LeaseMetadata.DEFAULT,
+                MemberDirectories.NONE,
+                RangeLosses.NONE,
+                ClusterVersion.PREVIOUS,
+                false);
     }
 
     /** Returns the metadata of a newly bootstrapped cluster, without member addresses. */
@@ -197,6 +178,29 @@ public record ClusterMetadata(
         return !supports(ClusterVersion.PREVIOUS);
     }
 
+    /**
+     * Whether an operator who has seen this epoch may still accept losses. The epochs that lost
+     * ranges begin do not count. Stored logs replay with this rule, so it cannot change.
+     */
+    public boolean allowsAcceptanceAt(Epoch seen) {
+        long current = membership.epoch().value();
+        long first = losses.epochs().last() == current ? losses.epochs().first() : current;
+        return first <= seen.value() && seen.value() <= current;
+    }
+
+    /**
+     * Whether the fencing floor comes from node backups, and no member has started since. Every
+     * cluster that is restored from those backups has the same floor, so the first member raises it
+     * before it registers its directory.
+     */
+    public boolean hasProvisionalFencingFloor() {
+        return strong.fencingFloor() > 0 && directories.byMember().isEmpty();
+    }
+
+    boolean isAt(Epoch epoch) {
+        return epoch.equals(membership.epoch());
+    }
+
     /** Returns a copy with at least this version. */
     public ClusterMetadata upgradedTo(ClusterVersion minimum) {
         return changed(copy -> copy.version = version.max(minimum));
@@ -221,484 +225,93 @@ public record ClusterMetadata(
                                 buckets.containsKey(name) ? change : change.removingBucket()));
             }
         }
-        return withBuckets(changed);
+        return changed(copy -> copy.buckets = BucketTable.of(changed));
     }
 
-    /** Only for metadata that needs no migration. */
-    public CommandResult apply(Command command) {
-        return switch (command) {
-            case Command.ChangeRing change -> changeRing(change, false);
-            case Command.Postpone(Command.ChangeRing change) -> changeRing(change, true);
-            case Command.StepBack(Epoch from) ->
-                    from.equals(membership.epoch())
-                            ? with(membership.stepBack(), addresses)
-                            : unchanged();
-            case Command.SetLease set -> set(set);
-            case Command.Upgrade upgrade -> upgrade(upgrade);
-            case Command.HintsDrained drained -> makeBucketsStrict(drained);
-            case Command.Advance advance -> advanceRingChange(advance);
-            case Command.Cancel _ -> applyRingChangeResult(membership.cancel(), addresses);
-            case Command.OnMissedChanges missed -> applyToMissedChanges(missed);
-            case Command.SetBucket set -> set(set);
-            case Command.RemoveBucket remove -> removeBucket(remove);
-            case Command.PatchBucket patch -> patchBucket(patch);
-            case Command.BeginEmptinessCheck check -> beginCheck(check);
-            case Command.ClearEarlierN clear -> clearEarlierN(clear);
-            case Command.Dropped dropped ->
-                    with(
-                            membership.withDropCompleted(dropped.member(), dropped.since()),
-                            addresses);
-            case Command.Relocate relocate -> changeAddress(relocate);
-            case Command.NewGeneration generation ->
-                    withNewFeeds(generation.epoch())
-                            .with(membership.skipToEpoch(generation.epoch()), addresses);
-            case Command.Identify identify -> setClusterId(identify.id());
-            case Command.SetDisk set -> set(set);
-            case Command.SetDirectory set -> set(set);
-            case Command.BeginEpoch _ -> beginEpoch();
-            case Command.SetStrongCopies set ->
-                    with(membership, strong.withReplicaCount(set.copies()));
-            case Command.AcceptLoss accept -> acceptLoss(accept.at());
-            case Command.OnRanges onRanges -> applyToRanges(onRanges);
-            case Command.RaiseFencingFloor raise ->
-                    with(membership, strong.withFencingFloorAtLeast(raise.floor()));
-            case Command.AddCredential add -> addCredential(add.credential());
-            case Command.RevokeCredential revoke -> revokeCredential(revoke.name());
-        };
-    }
-
-    /**
-     * Invalidates all change feed cursors, because a restored or recovered cluster may lack writes
-     * that consumers have seen.
-     */
-    private ClusterMetadata withNewFeeds(Epoch epoch) {
-        TreeMap<String, BucketProperties> renewed = new TreeMap<>(buckets);
-        renewed.replaceAll((_, properties) ->
-                properties.withFeed(
-                        properties.changesMillis(), (properties.feedId() + 2 * epoch.value()) | 1));
-        return withBuckets(renewed);
-    }
-
-    /** Sets the cluster id. The first proposal wins, and later ones are ignored. */
-    private CommandResult setClusterId(ClusterId proposedId) {
-        return id != null
-                ? unchanged()
-                : new CommandResult(changed(copy -> copy.id = proposedId), null);
-    }
-
-    private SortedMap<NodeId, MemberAddress> addressesWith(Command.Begin begin) {
-        MemberAddress address = begin.address();
-        SortedMap<NodeId, MemberAddress> newAddresses = addresses;
-        if (address != null) {
-            newAddresses = new TreeMap<>(addresses);
-            newAddresses.putIfAbsent(begin.change().subject(), address);
-        }
-        return newAddresses;
-    }
-
-    private CommandResult changeRing(Command.ChangeRing command, boolean isPostponed) {
-        RingChange change =
-                switch (command) {
-                    case Command.Begin begin -> begin.change();
-                    case Command.SetMember set -> reshaping(List.of(set));
-                    case Command.SetMembers set -> reshaping(set.each());
-                };
-        return applyRingChangeResult(
-                isPostponed
-                        ? membership.postpone(change, largestN())
-                        : membership.propose(change, largestN()),
-                command instanceof Command.Begin begin ? addressesWith(begin) : addresses);
-    }
-
-    private CommandResult upgrade(Command.Upgrade upgrade) {
-        return upgrade.at().equals(membership.epoch())
-                ? new CommandResult(upgradedTo(upgrade.version()), null)
-                : unchanged();
-    }
-
-    private CommandResult makeBucketsStrict(Command.HintsDrained drained) {
-        if (!isDrainingHints() || !drained.at().equals(membership.epoch())) {
-            return unchanged();
-        }
-        TreeMap<String, BucketProperties> strict = new TreeMap<>(buckets);
-        strict.replaceAll((_, bucket) -> bucket.strictIfOverlapping());
-        return new CommandResult(
-                withBuckets(strict).changed(copy -> copy.isSloppyByDefault = false), null);
-    }
-
-    /** Returns a copy with this lease. */
     public ClusterMetadata with(LeaseMetadata newLease) {
         return changed(copy -> copy.lease = newLease);
     }
 
-    /**
-     * A new lease length starts an epoch, so that the leader can tell which members have adopted
-     * it.
-     */
-    private CommandResult set(Command.SetLease command) {
-        if (!command.at().equals(membership.epoch())) {
-            return unchanged();
-        }
-        if (command.nanos() == lease.durationNanos()) {
-            return new CommandResult(
-                    with(new LeaseMetadata(command.nanos(), command.nanos())), null);
-        }
-        LeaseMetadata next =
-                new LeaseMetadata(
-                        command.nanos(), Math.max(command.nanos(), lease.leaderWaitNanos()));
-        return with(next).with(membership.skipToEpoch(command.at().next()), strong);
+    public ClusterMetadata with(Membership next) {
+        return changed(copy -> copy.membership = next);
     }
 
-    /** An unknown member gets placeholder attributes here, and the change is then rejected. */
-    private RingChange reshaping(List<Command.SetMember> commands) {
-        List<RingChange> parts = new ArrayList<>();
-        for (Command.SetMember command : commands) {
-            Member current =
-                    membership.ring().member(command.member()).orElse(Member.of(command.member()));
-            parts.add(new RingChange.Reshape(command.appliedTo(current)));
-        }
-        return RingChange.of(parts);
+    ClusterMetadata with(StrongKeyMetadata next) {
+        return changed(copy -> copy.strong = next);
     }
 
-    /** Includes the default N, because a bucket without configured properties may be in use. */
-    private int largestN() {
-        int largest = BucketProperties.DEFAULT.n();
-        for (BucketProperties properties : buckets.values()) {
-            largest = Math.max(largest, properties.n());
-        }
-        return largest;
-    }
-
-    private CommandResult advanceRingChange(Command.Advance advance) {
-        PendingRingChange pending = membership.pendingChange();
-        if (!membership.hasChange() || !advance.from().equals(membership.epoch())) {
-            return unchanged();
-        }
-        if (pending == null) {
-            return with(membership.resume(largestN()), addresses);
-        }
-        boolean isSwitch = pending.step() == PendingRingChange.Step.BEGIN && !pending.isCancelled();
-        return with(isSwitch ? losses.afterGivingUp(pending.deadMembers(), this) : losses)
-                .with(membership.advance(), addresses);
-    }
-
-    private CommandResult applyToMissedChanges(Command.OnMissedChanges command) {
-        return switch (command) {
-            case Command.ContinueWithout(RingChange change, Set<NodeId> members) ->
-                    applyRingChangeResult(
-                            membership.continueWithout(change, members, largestConfiguredN()),
-                            addresses);
-            case Command.CaughtUp(NodeId member, Set<PartitionId> partitions, Epoch at) ->
-                    with(membership.withCaughtUp(member, partitions, at), strong);
-        };
-    }
-
-    ClusterMetadata sloppyByDefault() {
-        return changed(copy -> copy.isSloppyByDefault = true);
-    }
-
-    ClusterMetadata with(PostponedChange postponed) {
-        return changed(copy -> copy.membership = membership.with(membership.ring(), postponed));
-    }
-
-    public ClusterMetadata with(MissedChanges missed) {
-        return with(membership.with(missed), strong).state();
-    }
-
-    private CommandResult beginEpoch() {
-        return with(membership.skipToEpoch(membership.epoch().next()), strong);
-    }
-
-    private CommandResult applyToRanges(Command.OnRanges command) {
-        return switch (command) {
-            case Command.Damaged damaged ->
-                    membership.states().containsKey(damaged.member()) && exist(damaged.partitions())
-                            ? beginEpochWith(losses.apply(damaged, this))
-                            : rejected(Reason.INVALID, "unknown member or partition in " + damaged);
-            case Command.Compared compared ->
-                    compared.at().equals(membership.epoch())
-                            ? new CommandResult(with(losses.apply(compared)), null)
-                            : unchanged();
-            case Command.Lost lost ->
-                    exist(lost.partitions())
-                            ? beginEpochWith(losses.apply(lost, this))
-                            : rejected(Reason.INVALID, "unknown partition in " + lost);
-            case Command.AcceptLostRanges accept ->
-                    accept.at().equals(membership.epoch())
-                            ? beginEpochWith(losses.apply(accept))
-                            : rejectedAsOutdated(accept.at());
-        };
-    }
-
-    private CommandResult beginEpochWith(RangeLosses next) {
-        return with(next.beginningEpochAfter(membership.epoch())).beginEpoch();
-    }
-
-    /**
-     * Whether an operator who has seen this epoch may still accept losses. The epochs that lost
-     * ranges begin do not count. Stored logs replay with this rule, so it cannot change.
-     */
-    public boolean allowsAcceptanceAt(Epoch seen) {
-        long current = membership.epoch().value();
-        long first = losses.epochs().last() == current ? losses.epochs().first() : current;
-        return first <= seen.value() && seen.value() <= current;
-    }
-
-    private boolean exist(Set<PartitionId> partitions) {
-        int count = membership.ring().partitioner().partitions();
-        return partitions.stream().allMatch(partition -> partition.value() < count);
-    }
-
-    private ClusterMetadata with(RangeLosses next) {
+    ClusterMetadata with(RangeLosses next) {
         return changed(copy -> copy.losses = next);
     }
 
-    private CommandResult set(Command.SetBucket command) {
-        if (!buckets.containsKey(command.bucket()) && buckets.size() >= MAX_BUCKETS) {
-            return rejected(
-                    Reason.CONFLICT,
-                    MAX_BUCKETS + " buckets already have properties, which is the limit");
-        }
-        List<NodeId> behind = membership.missedChanges().membersAffecting(command.properties().n());
-        if (!behind.isEmpty()) {
-            return rejected(
-                    Reason.CONFLICT,
-                    "n cannot exceed %s until %s have caught up with a ring change; start or remove them"
-                            .formatted(membership.missedChanges().maxN(), behind));
-        }
-        BucketProperties before = bucket(command.bucket());
-        QuorumChange change =
-                command.forgets()
-                        ? QuorumChange.NONE
-                        : QuorumChange.between(before, command.properties());
-        BucketProperties after = continueFeedIfPossible(before, command).withQuorumChange(change);
-        return new CommandResult(withBucket(command.bucket(), after), null);
+    /** Also drops the addresses and registered disks of former members. */
+    ClusterMetadata adopt(Membership next) {
+        return changed(copy -> {
+            copy.membership = next;
+            copy.addresses = new TreeMap<>(addresses);
+            copy.addresses.keySet().removeAll(next.formerMembers());
+            copy.strong = strong.afterMembershipChange(membership, next);
+            copy.directories = directories.without(next.formerMembers());
+            copy.losses = losses.without(next.formerMembers());
+        });
     }
 
-    private CommandResult patchBucket(Command.PatchBucket patch) {
-        Command.SetBucket values = patch.values();
-        BucketProperties patched;
-        try {
-            patched = bucket(patch.bucket()).patched(patch.names(), values.properties());
-        } catch (IllegalArgumentException e) {
-            return rejected(Reason.INVALID, String.valueOf(e.getMessage()));
-        }
-        return set(
-                new Command.SetBucket(
-                        patch.bucket(), patched, values.forgets(), values.atMillis()));
+    ClusterMetadata inNextEpoch() {
+        return with(membership.skipToEpoch(membership.epoch().next()));
     }
 
-    /** Concurrent proofs share the first id instead of cancelling each other. */
-    private CommandResult beginCheck(Command.BeginEmptinessCheck check) {
-        QuorumChange change = bucket(check.bucket()).quorumChange();
-        return change.checkId() != 0
-                ? unchanged()
-                : withQuorumChange(check.bucket(), change.withCheck(check.id()));
-    }
-
-    private CommandResult clearEarlierN(Command.ClearEarlierN clear) {
-        return bucket(clear.bucket()).quorumChange().checkId() == clear.checkId()
-                        && clear.at().equals(membership.epoch())
-                        && membership.pendingChange() == null
-                ? withQuorumChange(clear.bucket(), QuorumChange.NONE)
-                : unchanged();
-    }
-
-    private CommandResult withQuorumChange(String name, QuorumChange change) {
-        BucketProperties bucket = buckets.get(name);
-        if (bucket == null) {
-            return unchanged();
-        }
-        boolean isRemoved = bucket.quorumChange().removesBucket() && !change.isInProgress();
-        return new CommandResult(
-                withBucket(name, isRemoved ? null : bucket.withQuorumChange(change)), null);
-    }
-
-    /**
-     * A lower retention starts a new feed. Otherwise a node that has not applied the change would
-     * accept a cursor whose tombstones the replicas have purged.
-     */
-    private BucketProperties continueFeedIfPossible(
-            BucketProperties before, Command.SetBucket command) {
-        long retentionMillis = command.properties().changesMillis();
-        if (before.feedId() == 0 || retentionMillis < before.changesMillis()) {
-            return command.properties();
-        }
-        BucketProperties continued =
-                command.properties().withFeed(retentionMillis, before.feedId());
-        if (retentionMillis == before.changesMillis()) {
-            return continued.withOldestCursor(before.oldestCursorMillis());
-        }
-        return command.atMillis() != 0
-                ? continued.withOldestCursor(before.oldestCursorAt(command.atMillis()))
-                : command.properties();
-    }
-
-    private CommandResult removeBucket(Command.RemoveBucket remove) {
-        if (!buckets.containsKey(remove.bucket())) {
-            return unchanged();
-        }
-        BucketProperties reset =
-                set(new Command.SetBucket(remove.bucket(), defaults(), remove.forgets()))
-                        .state()
-                        .bucket(remove.bucket());
-        BucketProperties remaining =
-                reset.equals(defaults())
-                        ? null
-                        : reset.withQuorumChange(reset.quorumChange().removingBucket());
-        return new CommandResult(withBucket(remove.bucket(), remaining), null);
-    }
-
-    private CommandResult changeAddress(Command.Relocate relocate) {
-        if (!addresses.containsKey(relocate.member())) {
-            return rejected(Reason.UNKNOWN_MEMBER, relocate.member() + " is not a member");
-        }
-        TreeMap<NodeId, MemberAddress> changed = new TreeMap<>(addresses);
-        changed.put(relocate.member(), relocate.address());
-        return with(membership, changed);
-    }
-
-    /**
-     * Replacing a disk starts a new epoch, in which a ring change in progress restarts its current
-     * step.
-     */
-    private CommandResult set(Command.SetDisk command) {
-        NodeId member = command.member();
-        if (!membership.states().containsKey(member)) {
-            return rejected(Reason.UNKNOWN_MEMBER, member + " is not a member");
-        }
-        RegisteredDisk before = strong.disks().get(member);
-        if (before != null && before.id() == command.disk()) {
-            return unchanged();
-        }
-        Epoch next = membership.epoch().next();
-        RegisteredDisk disk = new RegisteredDisk(command.disk(), before == null ? null : next);
-        Membership after = before == null ? membership : membership.skipToEpoch(next);
-        return with(after, strong.withDisk(member, disk));
-    }
-
-    /** A delayed command could otherwise accept a loss that the operator has not seen. */
-    private CommandResult rejectedAsOutdated(Epoch expectedEpoch) {
-        return rejected(
-                Reason.CONFLICT,
-                "the epoch is %s, not %s; check the status again"
-                        .formatted(membership.epoch(), expectedEpoch));
-    }
-
-    /**
-     * Whether the fencing floor comes from node backups, and no member has started since. Every
-     * cluster that is restored from those backups has the same floor, so the first member raises it
-     * before it registers its directory.
-     */
-    public boolean hasProvisionalFencingFloor() {
-        return strong.fencingFloor() > 0 && directories.byMember().isEmpty();
-    }
-
-    private CommandResult acceptLoss(Epoch expectedEpoch) {
-        if (!allowsAcceptanceAt(expectedEpoch)) {
-            return rejectedAsOutdated(expectedEpoch);
-        }
-        if (!strong.isInUse()) {
-            return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
-        }
-        Epoch next = membership.epoch().next();
-        StrongKeyMetadata accepted = strong.withLossAcceptedAt(next);
-        return withNewFeeds(next)
-                .with(
-                        membership.skipToEpoch(next),
-                        accepted.withFencingFloorAtLeast(
-                                strong.fencingFloor() + TOKENS_SKIPPED_BY_LOSS));
-    }
-
-    private CommandResult set(Command.SetDirectory command) {
-        if (!membership.states().containsKey(command.member())) {
-            return unchanged();
-        }
-        return new CommandResult(
-                changed(copy -> copy.directories = directories.apply(command)), null);
-    }
-
-    private CommandResult addCredential(Credential credential) {
-        SortedMap<String, Credential> updated = new TreeMap<>(credentials);
-        if (updated.put(credential.name(), credential) != null) {
-            return rejected(
-                    Reason.CONFLICT,
-                    "the name '" + credential.name() + "' is taken; revoke it first");
-        }
-        return updated.size() > MAX_CREDENTIALS
-                ? rejected(
-                        Reason.CONFLICT,
-                        "there are " + MAX_CREDENTIALS + " tokens, which is the limit")
-                : withCredentials(updated);
-    }
-
-    private CommandResult revokeCredential(String name) {
-        SortedMap<String, Credential> updated = new TreeMap<>(credentials);
-        return updated.remove(name) == null
-                ? rejected(Reason.UNKNOWN_MEMBER, "there is no token '" + name + "'")
-                : withCredentials(updated);
-    }
-
-    /**
-     * Requires that an admin credential remains, so administrators cannot be locked out and access
-     * control cannot turn off.
-     */
-    private CommandResult withCredentials(SortedMap<String, Credential> next) {
-        if (next.values().stream()
-                .noneMatch(credential -> credential.allows(Grant.Role.ADMIN, Grant.ALL))) {
-            return rejected(
-                    Reason.CONFLICT,
-                    "no token would have the role admin:*; create such a token first");
-        }
-        return new CommandResult(changed(copy -> copy.credentials = next), null);
-    }
-
-    private CommandResult applyRingChangeResult(
-            RingChangeResult result, SortedMap<NodeId, MemberAddress> newAddresses) {
-        return switch (result) {
-            case RingChangeResult.Accepted accepted -> with(accepted.newMembership(), newAddresses);
-            case RingChangeResult.Rejected rejected -> new CommandResult(this, rejected);
+    /** Only for metadata that needs no migration. */
+    public CommandResult apply(Command command) {
+        MemberRules members = new MemberRules(this, membership);
+        return switch (command) {
+            case Command.ChangeRing change -> members.changeRing(change, false);
+            case Command.Postpone(Command.ChangeRing change) -> members.changeRing(change, true);
+            case Command.StepBack(Epoch from) ->
+                    accepted(isAt(from) ? adopt(membership.stepBack()) : this);
+            case Command.Advance(Epoch from) -> accepted(isAt(from) ? members.advance() : this);
+            case Command.Cancel _ -> members.adopt(membership.cancel());
+            case Command.ContinueWithout(RingChange change, Set<NodeId> absent) ->
+                    members.adopt(membership.continueWithout(change, absent, largestConfiguredN()));
+            case Command.CaughtUp(NodeId member, Set<PartitionId> partitions, Epoch at) ->
+                    accepted(with(membership.withCaughtUp(member, partitions, at)));
+            case Command.Dropped(NodeId member, Epoch since) ->
+                    accepted(adopt(membership.withDropCompleted(member, since)));
+            case Command.NewGeneration(Epoch epoch) ->
+                    accepted(
+                            new BucketRules(this)
+                                    .renewFeeds(epoch)
+                                    .adopt(membership.skipToEpoch(epoch)));
+            case Command.BeginEpoch _ -> accepted(inNextEpoch());
+            case Command.Relocate relocate -> members.changeAddress(relocate);
+            case Command.SetDisk set -> members.set(set);
+            case Command.SetDirectory set -> accepted(members.set(set));
+            case Command.SetLease set -> accepted(isAt(set.at()) ? members.set(set) : this);
+            case Command.OnBucket onBucket -> new BucketRules(this).apply(onBucket);
+            case Command.HintsDrained(Epoch at) ->
+                    accepted(
+                            isDrainingHints() && isAt(at)
+                                    ? new BucketRules(this).makeStrict()
+                                    : this);
+            case Command.Upgrade(ClusterVersion to, Epoch at) ->
+                    accepted(isAt(at) ? upgradedTo(to) : this);
+            case Command.Identify(ClusterId proposed) ->
+                    accepted(id == null ? changed(copy -> copy.id = proposed) : this);
+            case Command.SetStrongCopies(int copies) ->
+                    accepted(with(strong.withReplicaCount(copies)));
+            case Command.RaiseFencingFloor(long floor) ->
+                    accepted(with(strong.withFencingFloorAtLeast(floor)));
+            case Command.AcceptLoss(Epoch at) -> new LossRules(this).acceptStrongLoss(at);
+            case Command.OnRanges onRanges -> new LossRules(this).apply(onRanges);
+            case Command.AddCredential(Credential added) -> new CredentialRules(this).add(added);
+            case Command.RevokeCredential(String name) -> new CredentialRules(this).revoke(name);
         };
     }
 
-    /** Also drops the addresses and registered disks of former members. */
-    private CommandResult with(Membership next, SortedMap<NodeId, MemberAddress> newAddresses) {
-        TreeMap<NodeId, MemberAddress> remainingAddresses = new TreeMap<>(newAddresses);
-        remainingAddresses.keySet().removeAll(next.formerMembers());
-        StrongKeyMetadata newStrongMetadata = strong.afterMembershipChange(membership, next);
-        return new CommandResult(
-                changed(copy -> {
-                    copy.membership = next;
-                    copy.addresses = remainingAddresses;
-                    copy.strong = newStrongMetadata;
-                    copy.directories = directories.without(next.formerMembers());
-                    copy.losses = losses.without(next.formerMembers());
-                }),
-                null);
+    CommandResult conflict(String detail) {
+        return rejected(Reason.CONFLICT, detail);
     }
 
-    private CommandResult with(Membership next, StrongKeyMetadata newStrongMetadata) {
-        return new CommandResult(
-                changed(copy -> {
-                    copy.membership = next;
-                    copy.strong = newStrongMetadata;
-                }),
-                null);
-    }
-
-    private ClusterMetadata withBuckets(SortedMap<String, BucketProperties> changed) {
-        return changed(copy -> copy.buckets = BucketTable.of(changed));
-    }
-
-    private ClusterMetadata withBucket(String name, @Nullable BucketProperties properties) {
-        return changed(copy -> copy.buckets = buckets.with(name, properties));
-    }
-
-    private CommandResult unchanged() {
-        return new CommandResult(this, null);
-    }
-
-    private CommandResult rejected(Reason reason, String detail) {
+    CommandResult rejected(Reason reason, String detail) {
         return new CommandResult(this, new RingChangeResult.Rejected(reason, detail));
     }
 }

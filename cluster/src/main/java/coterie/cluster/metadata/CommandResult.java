@@ -9,4 +9,9 @@ import org.jspecify.annotations.Nullable;
  * @param state the metadata after the command
  * @param rejection why the command changed nothing, or null if it was accepted
  */
-public record CommandResult(ClusterMetadata state, RingChangeResult.@Nullable Rejected rejection) {}
+public record CommandResult(ClusterMetadata state, RingChangeResult.@Nullable Rejected rejection) {
+
+    static CommandResult accepted(ClusterMetadata state) {
+        return new CommandResult(state, null);
+    }
+}

@@ -4,6 +4,7 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange.PostponedChange;
 import coterie.storage.binary.Input;
@@ -108,25 +109,28 @@ public final class MetadataCodec {
         try {
             ClusterMetadata state =
                     new ClusterMetadata(
-                                    MembershipCodec.readMembership(in),
-                                    readAddresses(in),
-                                    BucketCodec.readAll(in, BucketCodec::readWithState),
-                                    readClusterId(in),
-                                    StrongKeyMetadataCodec.read(in)
-                                            .withFencingFloorAtLeast(in.varint()),
-                                    readCredentials(in),
-                                    new LeaseMetadata(in.u64(), in.u64()),
-                                    MemberDirectories.decode(in),
-                                    RangeLossesCodec.read(in),
-                                    ClusterVersion.ofMetadataFormat(format),
-                                    false)
-                            .with(MissedChangesCodec.read(in));
+                            MembershipCodec.readMembership(in),
+                            readAddresses(in),
+                            BucketCodec.readAll(in, BucketCodec::readWithState),
+                            readClusterId(in),
+                            StrongKeyMetadataCodec.read(in).withFencingFloorAtLeast(in.varint()),
+                            readCredentials(in),
+                            new LeaseMetadata(in.u64(), in.u64()),
+                            MemberDirectories.decode(in),
+                            RangeLossesCodec.read(in),
+                            ClusterVersion.ofMetadataFormat(format),
+                            false);
+            state = state.with(state.membership().with(MissedChangesCodec.read(in)));
             int flags = in.u8();
             if ((flags & SLOPPY_FLAG) != 0) {
-                state = state.sloppyByDefault();
+                state = state.changed(copy -> copy.isSloppyByDefault = true);
             }
             if ((flags & POSTPONED_FLAG) != 0) {
-                state = state.with(MembershipCodec.readPostponedChange(in));
+                Membership members = state.membership();
+                state =
+                        state.with(
+                                members.with(
+                                        members.ring(), MembershipCodec.readPostponedChange(in)));
             }
             checkEnd(in);
             return state;

@@ -130,7 +130,7 @@ final class OldFormats {
                             ClusterVersion.ofMetadataFormat(format),
                             true);
             if (format >= WITH_MISSED_CHANGES) {
-                state = state.with(MissedChangesCodec.read(in));
+                state = state.with(state.membership().with(MissedChangesCodec.read(in)));
             }
             MetadataCodec.checkEnd(in);
             return state;

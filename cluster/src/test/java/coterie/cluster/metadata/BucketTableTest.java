@@ -7,7 +7,6 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
-import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import java.util.List;
@@ -33,7 +32,8 @@ class BucketTableTest {
             buckets.put("b" + i, BucketProperties.DEFAULT);
         }
         Ring ring = Ring.initial(List.of(Member.of(new NodeId("n1"))), 8);
-        return new ClusterMetadata(Membership.initial(ring), new TreeMap<>(), buckets)
+        return ClusterMetadata.initial(ring)
+                .changed(copy -> copy.buckets = BucketTable.of(buckets))
                 .upgradedTo(ClusterVersion.LATEST);
     }
 

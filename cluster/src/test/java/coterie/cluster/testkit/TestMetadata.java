@@ -4,7 +4,6 @@ import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.ring.Membership;
 import coterie.ring.Ring;
-import java.util.TreeMap;
 
 /** Cluster metadata at the latest version, which a real cluster reaches before it is ready. */
 public final class TestMetadata {
@@ -15,7 +14,8 @@ public final class TestMetadata {
     }
 
     public static ClusterMetadata of(Membership membership) {
-        return new ClusterMetadata(membership, new TreeMap<>(), new TreeMap<>())
+        return ClusterMetadata.initial(membership.ring())
+                .with(membership)
                 .upgradedTo(ClusterVersion.LATEST);
     }
 }

@@ -8,8 +8,7 @@ import coterie.cluster.api.ListRequest;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.metadata.ClusterMetadata;
-import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.metadata.Command;
 import coterie.cluster.testkit.TestRings;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.replication.ShardFixture;
@@ -19,8 +18,6 @@ import coterie.storage.PendingRepairChange;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -174,13 +171,7 @@ class ListingTest {
                         ReplicaCount.Symbolic.ONE,
                         Quorum.Kind.SLOPPY,
                         BucketProperties.Conflict.SIBLINGS);
-        ClusterMetadata metadata =
-                new ClusterMetadata(
-                                cluster.membership(),
-                                new TreeMap<>(),
-                                new TreeMap<>(Map.of("b", properties)))
-                        .upgradedTo(ClusterVersion.LATEST);
-        NODES.forEach(node -> cluster.node(node).adopt(metadata));
+        cluster.applyMetadata(new Command.SetBucket("b", properties, true));
         cluster.advanceMillis(20);
     }
 

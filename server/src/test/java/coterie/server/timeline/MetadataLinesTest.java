@@ -15,7 +15,6 @@ import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class MetadataLinesTest {
@@ -102,6 +101,6 @@ class MetadataLinesTest {
     }
 
     private static ClusterMetadata metadata(Membership membership) {
-        return new ClusterMetadata(membership, new TreeMap<>(), new TreeMap<>());
+        return ClusterMetadata.initial(membership.ring()).with(membership);
     }
 }
