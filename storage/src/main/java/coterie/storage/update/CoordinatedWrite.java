@@ -1,5 +1,6 @@
 package coterie.storage.update;
 
+import coterie.storage.map.MapEntry;
 import coterie.storage.map.CounterRemovals;
 import coterie.storage.map.SeenCounters;
 import coterie.storage.row.RecordLookup;
@@ -452,10 +453,11 @@ public record CoordinatedWrite(
                 return Change.VersionMismatch.VERSION_MISMATCH;
             }
             Dot dot = freshDot(current, dotSource);
+            int state = existing.context().join(context).hashCode();
             List<Sibling> added = new ArrayList<>(values.size() + 1);
             for (Value value : values) {
                 dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
-                added.add(new Sibling(dot, writtenAtMillis, value));
+                added.add(withOwnId(new Sibling(dot, writtenAtMillis, value), state));
             }
             if (mapExpiresAtMillis != Value.NEVER) {
                 dot = new Dot(dot.actor(), dotSource.nextCounter());
@@ -493,6 +495,22 @@ public record CoordinatedWrite(
             return new Change.Store(
                     new StoredRecord(restored, maxReplicaCount, dot.actor(), current.verified()),
                     restored.context());
+        }
+
+        /**
+         * A restored counter has a request id, so that concurrent restores of one state count once.
+         * A map hides the ids that it has removed, so a later restore needs another id.
+         *
+         * @param state identifies what the restore replaces
+         */
+        private static Sibling withOwnId(Sibling sibling, int state) {
+            MapEntry entry = sibling.value().isCounterTotal() ? MapEntry.of(sibling) : null;
+            if (entry == null || !entry.hasRequestId()) {
+                return sibling;
+            }
+            String id = entry.text() + "." + Integer.toHexString(state);
+            Value counter = MapEntry.counter(entry.field(), id, entry.total().longValueExact()).toContent();
+            return new Sibling(sibling.dot(), sibling.writtenAtMillis(), counter);
         }
 
         @Override
