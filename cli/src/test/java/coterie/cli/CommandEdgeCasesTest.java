@@ -13,7 +13,7 @@ import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.RandomText;
 import coterie.cli.transfer.ExportIndex;
 import coterie.cli.transfer.ImportCommand;
-import coterie.cli.transfer.lines.ImportedLine;
+import coterie.cli.transfer.lines.ImportTarget;
 import coterie.config.SettingSources;
 import coterie.document.ChangeDocument;
 import coterie.document.PlanDocument;
@@ -196,9 +196,8 @@ class CommandEdgeCasesTest {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<Integer>> runs = new ArrayList<>();
             for (ApiClient node : nodes.subList(0, 2)) {
-                ImportedLine.Target target =
-                        new ImportedLine.Target(
-                                node, KeySpacePath.ORDINARY, "twice", Map.of(), Map.of());
+                ImportTarget target =
+                        new ImportTarget(node, KeySpacePath.ORDINARY, "twice", Map.of(), false);
                 runs.add(
                         threads.submit(() ->
                                 new ImportCommand()

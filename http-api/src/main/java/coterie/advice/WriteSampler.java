@@ -1,6 +1,8 @@
 package coterie.advice;
 
 import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.ImportOutcome;
+import coterie.cluster.api.ImportRequest;
 import coterie.cluster.api.KeyValueStore;
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.ListOutcome;
@@ -261,6 +263,11 @@ public final class WriteSampler implements KeyValueStore {
     @Override
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
         store.range(request, listener);
+    }
+
+    @Override
+    public void importKey(ImportRequest request, Consumer<ImportOutcome> listener) {
+        store.importKey(request, listener);
     }
 
     @Override

@@ -49,6 +49,7 @@ import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.Router;
 import coterie.http.keys.BatchRoute;
 import coterie.http.keys.ChangesRoute;
+import coterie.http.keys.ImportRoute;
 import coterie.http.keys.KeyOperations;
 import coterie.http.keys.KeyRoutes;
 import coterie.http.keys.ListRoute;
@@ -158,6 +159,13 @@ final class RouteTable {
                         PUT,
                         ApiOperation.RESTORE,
                         whenReady(keys::restore).withOptionsOf(ApiOperation.DELETE)));
+        ImportRoute imports = new ImportRoute(operations, admission, dependencies.maxValueBytes());
+        routes.at(
+                "/v1/kv-import/{bucket}/{key}",
+                on(
+                        PUT,
+                        ApiOperation.PUT,
+                        whenReady(imports::put).withOptionsOf(ApiOperation.DELETE)));
         routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whenReady(keys::get)));
         routes.at(
                 "/v1/kv/{bucket}",

@@ -2,6 +2,8 @@ package coterie.http;
 
 import coterie.cluster.api.Coverage;
 import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.ImportOutcome;
+import coterie.cluster.api.ImportRequest;
 import coterie.cluster.api.KeyValueStore;
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.ListOutcome;
@@ -22,8 +24,11 @@ import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.CommandResult;
+import coterie.cluster.settings.NodeSettings;
 import coterie.cluster.status.Health;
+import coterie.cluster.testkit.FakeEnvironment;
 import coterie.cluster.testkit.TestMetadata;
+import coterie.features.imports.KeyImport;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -33,6 +38,7 @@ import coterie.ring.Target;
 import coterie.ring.Topology;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.StoredRecord;
+import coterie.storage.testkit.VirtualTime;
 import coterie.storage.update.Change;
 import coterie.storage.update.CoordinatedWrite;
 import coterie.storage.update.DotSource;
@@ -45,6 +51,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -399,6 +406,14 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         public void renewIncarnation() {
             throw new IllegalStateException("the fake store never renews its incarnation");
         }
+    }
+
+    @Override
+    public void importKey(ImportRequest request, Consumer<ImportOutcome> listener) {
+        FakeEnvironment environment =
+                new FakeEnvironment(new VirtualTime(), new SplittableRandom(1), (_, _) -> {});
+        new KeyImport(this, environment, NodeSettings.DEFAULT.siblingLimits(), request, listener)
+                .start();
     }
 
     @Override

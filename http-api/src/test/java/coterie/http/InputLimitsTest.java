@@ -53,7 +53,11 @@ class InputLimitsTest {
                 "PUT /v1/strong/{bucket}/{key}",
                 "PUT /v1/strong-json/{bucket}/{key}");
         limit("the update size limit", 2 * ApiServer.MAX_VALUE_BYTES, "POST /v1/kv/{bucket}/{key}");
-        limit(BODY, 2 * RECORD_BYTES, "PUT /v1/kv-restore/{bucket}/{key}");
+        limit(
+                BODY,
+                2 * RECORD_BYTES,
+                "PUT /v1/kv-restore/{bucket}/{key}",
+                "PUT /v1/kv-import/{bucket}/{key}");
         limit(BODY, RECORD_BYTES / 4, "PUT /v1/strong-restore/{bucket}/{key}");
         limit("the batch size limit", 8 << 20, "POST /v1/batch");
         limit(BODY, 8 << 20, "PUT /v1/transactions/{id}", "POST /v1/snapshot");

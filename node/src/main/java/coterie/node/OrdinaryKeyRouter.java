@@ -2,6 +2,8 @@ package coterie.node;
 
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.ImportOutcome;
+import coterie.cluster.api.ImportRequest;
 import coterie.cluster.api.KeyValueStore;
 import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
@@ -11,6 +13,8 @@ import coterie.cluster.api.RangeRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.membership.ClusterView;
+import coterie.cluster.shard.ShardContext;
+import coterie.features.imports.KeyImport;
 import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -55,6 +59,20 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards) implements KeyValue
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
         Shard shard = shards.of(request);
         shard.post(() -> shard.scans().range(request, listener));
+    }
+
+    @Override
+    public void importKey(ImportRequest request, Consumer<ImportOutcome> listener) {
+        Shard shard = shards.of(request.key());
+        ShardContext context = shard.context();
+        shard.post(() ->
+                new KeyImport(
+                                this,
+                                context.environment(),
+                                context.settings().siblingLimits(),
+                                request,
+                                listener)
+                        .start());
     }
 
     @Override

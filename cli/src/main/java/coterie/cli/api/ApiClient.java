@@ -11,7 +11,6 @@ import coterie.ring.Key;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -464,13 +463,23 @@ public final class ApiClient {
         return getJson("/v1/caller");
     }
 
+    private static List<Grant> grantsOf(JsonNode caller) {
+        return caller.path("roles")
+                .valueStream()
+                .map(text -> Grant.parse(text.asString()))
+                .toList();
+    }
+
+    public boolean hasRole(Grant.Role role, String bucket) {
+        return grantsOf(caller()).stream().anyMatch(grant -> grant.allows(role, bucket));
+    }
+
     /**
      * Fails unless the caller has the role on all buckets, so that a command does not stop halfway.
      */
     public void requireRole(Grant.Role role, Collection<String> buckets) {
         JsonNode caller = caller();
-        List<Grant> grants = new ArrayList<>();
-        caller.path("roles").forEach(text -> grants.add(Grant.parse(text.asString())));
+        List<Grant> grants = grantsOf(caller);
         for (String bucket : buckets) {
             if (grants.stream().noneMatch(grant -> grant.allows(role, bucket))) {
                 throw ProblemException.forbidden(

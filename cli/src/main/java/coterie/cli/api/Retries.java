@@ -70,7 +70,7 @@ public final class Retries {
                     if (!method.equals("GET") && target.startsWith("/v1/strong")) {
                         // All attempts keep the id of the first.
                         named.putIfAbsent(ApiClient.REQUEST_ID_HEADER, tag.withoutAge());
-                    } else if (!method.equals("GET") && (isBatch || target.startsWith("/v1/kv/"))) {
+                    } else if (!method.equals("GET") && (isBatch || target.startsWith("/v1/kv"))) {
                         named.put(AttemptTag.HEADER, tag.withoutAge());
                     }
                     return send.apply(named);

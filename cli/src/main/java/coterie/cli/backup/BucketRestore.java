@@ -12,6 +12,7 @@ import coterie.cli.options.PropertyRequests;
 import coterie.cli.records.ExportLine;
 import coterie.cli.records.RecordFormat;
 import coterie.cli.transfer.lines.BucketImport;
+import coterie.cli.transfer.lines.ImportTarget;
 import coterie.cli.transfer.lines.ImportedLine;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.metadata.Grant;
@@ -207,11 +208,7 @@ final class BucketRestore implements RestoreTarget {
         Outcomes outcomes = new Outcomes(space);
         BucketImport lines =
                 new BucketImport(
-                        new ImportedLine.Target(api, space, entry.target(), headers, headers)
-                                .keeping(
-                                        addsOnlyMissing
-                                                ? ImportedLine.OtherValue.KEEP
-                                                : ImportedLine.OtherValue.KEEP_UNLESS_PARTIAL),
+                        new ImportTarget(api, space, entry.target(), headers, true),
                         RecordFormat.EXPORT,
                         true,
                         outcomes);

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -66,33 +67,51 @@ public final class BatchClient {
     }
 
     /**
-     * Encodes one request as a line of JSON.
+     * Encodes a read as a line of JSON.
      *
      * @param key percent-encoded as in the API's responses
-     * @param value the value of a put, or null
      */
-    public static byte[] encodeRequest(
-            String op,
+    public static byte[] encodeRead(String bucket, String key) {
+        return encode("get", bucket, key, _ -> {});
+    }
+
+    /** Encodes the import of a value or a tombstone as a line of JSON. */
+    public static byte[] encodeImport(
             String bucket,
             String key,
             @Nullable String context,
-            ExportLine.@Nullable ImportValue value) {
+            ExportLine.ImportValue value,
+            String mode) {
+        byte[] bytes = value.bytes();
+        return encode(
+                bytes == null ? "delete" : "put",
+                bucket,
+                key,
+                json -> {
+                    json.writeStringProperty("mode", mode);
+                    if (context != null) {
+                        json.writeStringProperty("context", context);
+                    }
+                    if (bytes != null) {
+                        json.writeStringProperty("contentType", value.contentType());
+                        if (!value.expiry().isEmpty()) {
+                            json.writeStringProperty(
+                                    value.expires() ? "expiresAt" : "ttl", value.expiry());
+                        }
+                        json.writeBinaryProperty("base64", bytes);
+                    }
+                });
+    }
+
+    private static byte[] encode(
+            String op, String bucket, String key, Consumer<JsonGenerator> fields) {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         try (JsonGenerator json = ExportLine.generator(line)) {
             json.writeStartObject();
             json.writeStringProperty("op", op);
             json.writeStringProperty("bucket", bucket);
             json.writeStringProperty("key", key);
-            if (context != null) {
-                json.writeStringProperty("context", context);
-            }
-            if (value != null && value.bytes() != null) {
-                json.writeStringProperty("contentType", value.contentType());
-                if (!value.expiry().isEmpty()) {
-                    json.writeStringProperty(value.expires() ? "expiresAt" : "ttl", value.expiry());
-                }
-                json.writeBinaryProperty("base64", value.bytes());
-            }
+            fields.accept(json);
             json.writeEndObject();
         }
         line.write('\n');

@@ -399,9 +399,7 @@ public final class ExportCommand implements Subcommand {
         private int printBatch(List<String> keys) {
             Iterator<String> listed = keys.iterator();
             return batches.read(
-                    keys.stream()
-                            .map(key -> BatchClient.encodeRequest("get", bucket, key, null, null))
-                            .toList(),
+                    keys.stream().map(key -> BatchClient.encodeRead(bucket, key)).toList(),
                     readHeaders(),
                     result -> {
                         if (result.isPartial()) {

@@ -11,7 +11,7 @@ import coterie.cli.migration.OlderBuckets;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.PropertyRequests;
-import coterie.cli.transfer.lines.ImportedLine;
+import coterie.cli.transfer.lines.ImportTarget;
 import coterie.cluster.metadata.Grant;
 import coterie.storage.lmdb.file.DurableFile;
 import java.io.IOException;
@@ -194,9 +194,9 @@ public final class ImportAllCommand implements Subcommand {
             }
         }
         Map<String, String> headers = part.strong() ? quorums.timeoutHeaders() : quorums.headers();
-        ImportedLine.Target target =
-                new ImportedLine.Target(
-                        api.withRetries(retries), part.space(), part.bucket(), headers, headers);
+        ImportTarget target =
+                new ImportTarget(
+                        api.withRetries(retries), part.space(), part.bucket(), headers, false);
         try (InputStream in = Files.newInputStream(file)) {
             return new ImportCommand(skipsRejectedLines).importFrom(in, target) == 0;
         }

@@ -11,6 +11,7 @@ import coterie.cli.options.RemovedOption;
 import coterie.cli.options.StrongOptions;
 import coterie.cli.records.RecordFormat;
 import coterie.cli.transfer.lines.BucketImport;
+import coterie.cli.transfer.lines.ImportTarget;
 import coterie.cli.transfer.lines.ImportedLine;
 import coterie.cli.transfer.lines.RepeatedKeys;
 import coterie.cli.transfer.lines.RereadableInput;
@@ -21,7 +22,9 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -204,15 +207,16 @@ public final class ImportCommand implements Subcommand {
                     command, List.of("--expires-field", "--cqlsh"), "requires --key-field");
         }
         file = files.getFirst();
-        ImportedLine.Target target =
-                new ImportedLine.Target(
+        Map<String, String> headers = new LinkedHashMap<>(consistency.headers(readQuorum));
+        headers.putAll(consistency.headers(writeQuorum));
+        ImportTarget target =
+                new ImportTarget(
                         client.client().withRetries(new Retries(Retries.BACKOFF)),
                         strong.keySpace(),
                         bucket,
-                        consistency.headers(readQuorum),
-                        consistency.headers(writeQuorum));
+                        headers,
+                        addsOnlyMissing);
         if (addsOnlyMissing) {
-            target = target.keeping(ImportedLine.OtherValue.KEEP);
             System.err.println(
                     "coterie: warning: keys that were deleted count as missing, and come back");
         }
@@ -224,7 +228,7 @@ public final class ImportCommand implements Subcommand {
     }
 
     /** Reads the input twice, so that a repeated key is found before anything is written. */
-    private int checkAndImport(ImportedLine.Target target) throws IOException {
+    private int checkAndImport(ImportTarget target) throws IOException {
         Path directory = work == null ? ScratchFile.defaultDirectory() : work;
         boolean isPipe = file.equals("-") || !Files.isRegularFile(Path.of(file));
         try (InputStream in = open();
@@ -264,11 +268,11 @@ public final class ImportCommand implements Subcommand {
     }
 
     /** Stores all lines without looking for repeated keys, and returns the exit status. */
-    public int importFrom(InputStream in, ImportedLine.Target target) throws IOException {
+    public int importFrom(InputStream in, ImportTarget target) throws IOException {
         return store(newImport(target), in);
     }
 
-    private BucketImport newImport(ImportedLine.Target target) {
+    private BucketImport newImport(ImportTarget target) {
         return new BucketImport(
                 target,
                 new RecordFormat(keyFields, expiryField, isFromCqlsh),

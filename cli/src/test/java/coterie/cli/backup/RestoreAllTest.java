@@ -456,18 +456,16 @@ class RestoreAllTest {
     void addingMissingKeysKeepsAnIncrementThatArrivesMeanwhile() throws IOException {
         backup.file(ORDINARY, "raced", line("k", map("{\"counters\":{\"c\":100}}")));
         byte[] increment = "{\"increment\":{\"c\":5}}".getBytes(UTF_8);
-        AtomicInteger reads = new AtomicInteger();
-        Predicate<String> incrementsAfterFirstRead =
+        Predicate<String> incrementsFirst =
                 request -> {
-                    if (request.startsWith("GET /v1/kv/raced/k") && reads.getAndIncrement() == 0) {
+                    if (request.startsWith("PUT /v1/kv-import/raced/k")) {
                         api.request("POST", "/v1/kv/raced/k", Map.of("Coterie-W", "all"), increment)
                                 .requireSuccess();
                     }
                     return false;
                 };
 
-        try (InterruptingProxy proxy =
-                new InterruptingProxy(api, FATAL, incrementsAfterFirstRead)) {
+        try (InterruptingProxy proxy = new InterruptingProxy(api, FATAL, incrementsFirst)) {
             restoreAt(proxy.url(), "--only-missing").assertSuccess();
         }
 

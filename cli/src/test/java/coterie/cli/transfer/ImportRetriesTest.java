@@ -3,6 +3,7 @@ package coterie.cli.transfer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -12,6 +13,7 @@ import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.Retries;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.transfer.lines.ImportTarget;
 import coterie.cli.transfer.lines.ImportedLine;
 import coterie.cluster.environment.Backoff;
 import coterie.config.SettingSources;
@@ -164,11 +166,12 @@ class ImportRetriesTest {
         ApiClient api =
                 new ApiClient(ApiClient.builder(url).build())
                         .withRetries(new Retries(new Backoff(1, 1)));
+        // Until a node has responded, a broken connection counts as a wrong URL.
+        var _ = api.caller();
         return new ImportCommand()
                 .importFrom(
                         new ByteArrayInputStream(lines.getBytes(UTF_8)),
-                        new ImportedLine.Target(
-                                api, KeySpacePath.ORDINARY, bucket, Map.of(), Map.of()));
+                        new ImportTarget(api, KeySpacePath.ORDINARY, bucket, Map.of(), false));
     }
 
     @Test
@@ -219,6 +222,24 @@ class ImportRetriesTest {
                                 .hasSize(line.contains("\"two\"") ? 2 : 1));
         assertThat(cluster.run(0, "get", bucket, "map").out()).contains("{\"n\":5}");
         assertThat(cluster.run(0, "get", "--strong", bucket, "strong").out()).isEqualTo("newer");
+    }
+
+    /** The command's last request reaches the node, and then nothing else does. */
+    @Test
+    void anImportThatEndsAfterItsFirstWriteLeavesAValue() throws IOException {
+        cluster.run(0, "put", "typed", "k", "plain").assertSuccess();
+        AtomicInteger writes = new AtomicInteger();
+        startProxy(request ->
+                request.isWrite() && writes.getAndIncrement() > 0
+                        ? response(503, "")
+                        : request.forward());
+        String line =
+                "{\"key\":\"k\",\"siblings\":[{\"contentType\":\"%s\",\"json\":{\"flags\":[\"f\"]}}]}\n"
+                        .formatted(MapDocument.CONTENT_TYPE);
+
+        var _ = catchThrowable(() -> importWithoutPauses("typed", line));
+
+        assertThat(cluster.run(0, "get", "typed", "k").out()).contains("{\"flags\":[\"f\"]}");
     }
 
     @ParameterizedTest

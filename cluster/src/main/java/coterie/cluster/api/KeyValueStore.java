@@ -18,6 +18,9 @@ public interface KeyValueStore {
     /** Writes or deletes a key. */
     void put(PutRequest request, Consumer<WriteOutcome> listener);
 
+    /** Reads a key, and replaces all its values in one commit unless they are already right. */
+    void importKey(ImportRequest request, Consumer<ImportOutcome> listener);
+
     /** Reads only the record that one member stores, without read repair. */
     void readReplica(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener);
 

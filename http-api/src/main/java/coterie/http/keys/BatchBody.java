@@ -31,7 +31,8 @@ final class BatchBody {
                                     "expiresAt",
                                     "id",
                                     "attempt",
-                                    "overwrite"),
+                                    "overwrite",
+                                    "mode"),
                             MapUpdateBody.OPERATIONS.stream())
                     .toList();
 

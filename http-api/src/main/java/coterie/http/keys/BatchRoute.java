@@ -95,7 +95,7 @@ public record BatchRoute(
         };
     }
 
-    void requireAllowedSize(Value value) {
+    static void requireAllowedSize(Value value, int maxValueBytes) {
         if (value.sizeBytes() > maxValueBytes) {
             throw new RequestRejectedException(
                     BodyReader.tooLarge(
@@ -231,7 +231,24 @@ public record BatchRoute(
                 ContextTokens.@Nullable ClientContext context,
                 KeyWrite write) {
             RequestHeaders options = optionsOf(key, entry, write);
-            if (entry.operation() == ApiOperation.GET) {
+            String mode = entry.fields().optional("mode");
+            if (mode != null) {
+                if (entry.operation() == ApiOperation.GET
+                        || !(write instanceof KeyWrite.Store(Value value))
+                        || entry.fields().overwrite() != null
+                        || options.write().keepsExpiry()) {
+                    throw entry.fields()
+                            .invalid(
+                                    "has a mode, which only a put or a delete takes, without overwrite or a ttl of keep");
+                }
+                run.addImport(
+                        key,
+                        entry.operation(),
+                        value,
+                        ImportRoute.parseMode(mode),
+                        context,
+                        options);
+            } else if (entry.operation() == ApiOperation.GET) {
                 run.addRead(key, context, options, result -> result);
             } else {
                 run.addWrite(key, entry.operation(), write, context, options);
@@ -280,7 +297,7 @@ public record BatchRoute(
             if (value == null) {
                 return KeyWrite.Store.DELETE;
             }
-            route.requireAllowedSize(value);
+            BatchRoute.requireAllowedSize(value, route.maxValueBytes());
             return new KeyWrite.Store(value);
         }
     }

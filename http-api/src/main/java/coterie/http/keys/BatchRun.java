@@ -1,5 +1,6 @@
 package coterie.http.keys;
 
+import coterie.cluster.api.ImportRequest;
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.metadata.Grant;
 import coterie.console.UsageReport.Kind;
@@ -13,6 +14,8 @@ import coterie.http.protocol.ProblemCode;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.http.usage.Use;
 import coterie.ring.Key;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -115,6 +118,31 @@ final class BatchRun {
                         keys.use(key, write, options),
                         (timeoutNanos, listener) ->
                                 keys.write(key, write, context, options, timeoutNanos, listener)));
+    }
+
+    void addImport(
+            Key key,
+            ApiOperation operation,
+            Value value,
+            boolean keepsExisting,
+            ContextTokens.@Nullable ClientContext context,
+            RequestHeaders options) {
+        KeyWrite.Restore values = new KeyWrite.Restore(List.of(value), Value.NEVER);
+        CausalContext earlier = context == null ? null : context.context();
+        Action action =
+                (timeoutNanos, listener) ->
+                        keys.importKey(
+                                new ImportRequest(
+                                        key,
+                                        values,
+                                        earlier,
+                                        options.write(),
+                                        keepsExisting,
+                                        false,
+                                        timeoutNanos),
+                                options,
+                                listener);
+        items.add(new Item(key, operation, keys.use(key, values, options), action));
     }
 
     void addFailure(@Nullable Key key, ApiOperation operation, RequestRejectedException cause) {

@@ -2,6 +2,8 @@ package coterie.http.keys;
 
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.ImportOutcome;
+import coterie.cluster.api.ImportRequest;
 import coterie.cluster.api.KeyValueStore;
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.PutRequest;
@@ -181,6 +183,37 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                 timeoutNanos,
                 null,
                 outcome -> listener.accept(result(key, action, options, outcome)));
+    }
+
+    /** The result is 201 if the values were stored, and 204 if the key already had them. */
+    void importKey(ImportRequest request, RequestHeaders options, Consumer<KeyResult> listener) {
+        store.importKey(
+                request, outcome -> listener.accept(result(request.key(), options, outcome)));
+    }
+
+    private KeyResult result(Key key, RequestHeaders options, ImportOutcome outcome) {
+        return switch (outcome) {
+            case ImportOutcome.Attempted(WriteOutcome write) -> {
+                // The action only selects the wording of a rejection, and the expiry to report.
+                KeyResult result = result(key, KeyWrite.Store.DELETE, options, write);
+                yield result.problem() == null ? result.withStatus(201) : result;
+            }
+            case ImportOutcome.Unchanged(ReadOutcome.Read read) ->
+                    KeyResult.written(key, null)
+                            .withPartialRead(read.partialRead(), read.lacksOnlyMajority());
+            case ImportOutcome.Kept _ ->
+                    KeyResult.failed(
+                            key,
+                            Problem.of(
+                                    ProblemCode.PRECONDITION_FAILED,
+                                    "'" + key + "' has another value"));
+            case ImportOutcome.Contended _ ->
+                    KeyResult.failed(
+                            key,
+                            Problem.of(
+                                    ProblemCode.CONFLICT,
+                                    "other writes keep changing '" + key + "'"));
+        };
     }
 
     private KeyResult result(Key key, RequestHeaders options, ReadOutcome outcome) {

@@ -45,6 +45,19 @@ record KeyResult(
         this(status, key, context, siblings, problem, Value.NEVER, null, null, false);
     }
 
+    KeyResult withStatus(int other) {
+        return new KeyResult(
+                other,
+                key,
+                context,
+                siblings,
+                problem,
+                expiresAtMillis,
+                written,
+                partialRead,
+                isPartial);
+    }
+
     KeyResult expiringAt(long millis) {
         return new KeyResult(
                 status, key, context, siblings, problem, millis, written, partialRead, isPartial);

@@ -29,6 +29,7 @@ import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Objects;
 import java.util.Set;
@@ -210,7 +211,7 @@ public final class KeyRoutes {
     public void put(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parseAllowedParameters(Set.of());
-        RequestHeaders options = parseWriteOptions(exchange, key);
+        RequestHeaders options = parseWriteOptions(keyOperations, exchange, key);
         ContextTokens.ClientContext context = decodeContext(key, options);
         Expiry expiry = Expiry.of(exchange.headers());
         contentReader.read(
@@ -230,7 +231,7 @@ public final class KeyRoutes {
     public void post(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         boolean isForced = target.parseAllowedParameters(Set.of("force")).flag("force");
-        RequestHeaders options = parseWriteOptions(exchange, key);
+        RequestHeaders options = parseWriteOptions(keyOperations, exchange, key);
         ContextTokens.ClientContext context = decodeContext(key, options);
         String requestId = StrongKeyHeaders.requestId(exchange.headers());
         Expiry expiry = Expiry.of(exchange.headers());
@@ -303,13 +304,20 @@ public final class KeyRoutes {
     public void restore(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parseAllowedParameters(Set.of());
-        RequestHeaders options = parseWriteOptions(exchange, key);
+        RequestHeaders options = parseWriteOptions(keyOperations, exchange, key);
         ContextTokens.ClientContext context = decodeContext(key, options);
         int maxValueBytes = contentReader.maxValueBytes();
         Offload.readAndParse(
                 exchange,
                 RestoreBody.maxBodyBytes(maxValueBytes),
-                json -> RestoreBody.parse(json, maxValueBytes),
+                json ->
+                        RestoreBody.parse(
+                                json,
+                                maxValueBytes,
+                                expiry ->
+                                        expiry.equals(Expiry.BUCKET_DEFAULT)
+                                                ? Value.NEVER
+                                                : expiry.resolve(cluster, key.bucket())),
                 (restore, body) -> write(exchange, key, restore, context, options, body));
     }
 
@@ -319,7 +327,7 @@ public final class KeyRoutes {
         target.parseAllowedParameters(Set.of());
         // Unlike other writes, a touch rejects an invalid R.
         var _ = keyOperations.parseOptions(exchange, key.bucket(), RequestKind.READ);
-        RequestHeaders options = parseWriteOptions(exchange, key);
+        RequestHeaders options = parseWriteOptions(keyOperations, exchange, key);
         ContextTokens.ClientContext context = decodeContext(key, options);
         KeyWrite touch =
                 new KeyWrite.Touch(
@@ -331,7 +339,7 @@ public final class KeyRoutes {
     public void delete(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parseAllowedParameters(Set.of());
-        RequestHeaders options = parseWriteOptions(exchange, key);
+        RequestHeaders options = parseWriteOptions(keyOperations, exchange, key);
         write(exchange, key, KeyWrite.Store.DELETE, decodeContext(key, options), options, null);
     }
 
@@ -412,12 +420,12 @@ public final class KeyRoutes {
         }
     }
 
-    private static ContextTokens.@Nullable ClientContext decodeContext(
-            Key key, RequestHeaders options) {
+    static ContextTokens.@Nullable ClientContext decodeContext(Key key, RequestHeaders options) {
         return ContextTokens.decodeOptional(key, options.context(), RequestHeaders.CONTEXT);
     }
 
-    private RequestHeaders parseWriteOptions(HttpExchange exchange, Key key) {
+    static RequestHeaders parseWriteOptions(
+            KeyOperations keyOperations, HttpExchange exchange, Key key) {
         RequestHeaders options =
                 keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         boolean hasIfMatch = exchange.headers().contains(HttpHeaders.IF_MATCH);

@@ -96,7 +96,7 @@ record MultiplexedBatch(BatchRoute route, HttpExchange exchange, BatchRun run) {
                         Expiry.EXPIRES,
                         request.field(COTERIE_EXPIRES));
         Content content = request.content().expiringAt(expiry.resolve(cluster, key.bucket()));
-        route.requireAllowedSize(content);
+        BatchRoute.requireAllowedSize(content, route.maxValueBytes());
         run.addWrite(
                 key,
                 operation,

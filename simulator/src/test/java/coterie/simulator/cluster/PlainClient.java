@@ -4,6 +4,8 @@ import static coterie.simulator.cluster.PlainSender.NO_RESPONSE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.ImportOutcome;
+import coterie.cluster.api.ImportRequest;
 import coterie.cluster.api.KeyValueStore;
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.ListOutcome;
@@ -656,6 +658,11 @@ final class PlainClient {
         @Override
         public void get(GetRequest request, Consumer<ReadOutcome> listener) {
             store.get(request, listener);
+        }
+
+        @Override
+        public void importKey(ImportRequest request, Consumer<ImportOutcome> listener) {
+            store.importKey(request, listener);
         }
 
         @Override

@@ -1,7 +1,7 @@
 package coterie.storage.update;
 
-import coterie.storage.map.MapEntry;
 import coterie.storage.map.CounterRemovals;
+import coterie.storage.map.MapEntry;
 import coterie.storage.map.SeenCounters;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.StoredRecord;
@@ -509,7 +509,8 @@ public record CoordinatedWrite(
                 return sibling;
             }
             String id = entry.text() + "." + Integer.toHexString(state);
-            Value counter = MapEntry.counter(entry.field(), id, entry.total().longValueExact()).toContent();
+            Value counter =
+                    MapEntry.counter(entry.field(), id, entry.total().longValueExact()).toContent();
             return new Sibling(sibling.dot(), sibling.writtenAtMillis(), counter);
         }
 

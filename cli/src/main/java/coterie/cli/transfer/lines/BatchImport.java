@@ -10,17 +10,12 @@ import coterie.cli.transfer.lines.LineWriters.PendingLine;
 import coterie.http.protocol.PercentEncoding;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 
-/**
- * Stores imported lines with three batch requests: the first reads their keys, the second writes
- * the values that differ, and the third checks for duplicate siblings from a concurrent import.
- * Thread-safe.
- */
+/** Stores the imported lines that have one plain value in batches. Thread-safe. */
 final class BatchImport {
 
     /** Each batch has up to 128 requests in flight at its node. */
@@ -36,12 +31,12 @@ final class BatchImport {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Write(PendingLine line, byte[] request) {}
 
-    private final ImportedLine.Target target;
+    private final ImportTarget target;
     private final BatchClient batches;
     private final OutcomeListener listener;
     private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
 
-    BatchImport(ImportedLine.Target target, OutcomeListener listener) {
+    BatchImport(ImportTarget target, OutcomeListener listener) {
         this.target = target;
         this.batches = new BatchClient(target.client());
         this.listener = listener;
@@ -51,15 +46,17 @@ final class BatchImport {
      * Stores lines of different keys.
      *
      * @param writeContexts the contexts of earlier writes, by path
-     * @return the lines that must be stored one by one: strong keys, siblings, maps, keys in which
-     *     a restore finds another value, and all that were rejected
+     * @return the lines that must be stored one by one: strong keys, siblings, maps, and all that
+     *     were rejected
      */
     List<PendingLine> store(List<PendingLine> group, Map<String, String> writeContexts) {
         List<PendingLine> batchable =
                 group.stream()
                         .filter(pending -> !pending.line().isStrong())
                         .filter(pending ->
-                                pending.line().siblings().size() == 1 && !pending.line().hasMap())
+                                pending.line().siblings().size() == 1
+                                        && !OrdinaryImport.isMap(
+                                                pending.line().siblings().getFirst()))
                         .toList();
         if (batchable.size() < 2 || target.space() == KeySpacePath.STRONG) {
             return group;
@@ -77,59 +74,26 @@ final class BatchImport {
     private void store(
             List<PendingLine> lines, Map<String, String> writeContexts, Set<Long> handled) {
         List<Write> writes = new ArrayList<>();
-        Iterator<PendingLine> unread = lines.iterator();
-        batches.read(
-                lines.stream()
-                        .map(line ->
-                                BatchClient.encodeRequest(
-                                        "get",
-                                        target.bucket(),
-                                        key(line),
-                                        writeContexts.get(path(line)),
-                                        null))
-                        .toList(),
-                target.readHeaders(),
-                current -> {
-                    PendingLine line = unread.next();
-                    target.warnIfPartial(current.isPartial());
-                    if (!current.isFound() && current.status() != 404) {
-                        return true;
-                    }
-                    if (ImportedLine.isAlreadyStored(
-                            target, current.status(), current.line(), line.line().siblings())) {
-                        handled.add(line.recordIndex());
-                        listener.onDone(line, false);
-                    } else if (!target.isRestore() || !current.isFound()) {
-                        ExportLine.ImportValue value = line.line().siblings().getFirst();
-                        byte[] request =
-                                BatchClient.encodeRequest(
-                                        value.bytes() == null ? "delete" : "put",
-                                        target.bucket(),
-                                        key(line),
-                                        current.context(),
-                                        value);
-                        writes.add(new Write(line, request));
-                    }
-                    return true;
-                });
-        if (writes.isEmpty()) {
-            return;
+        for (PendingLine line : lines) {
+            ExportLine.ImportValue value = line.line().siblings().getFirst();
+            String context = writeContexts.get(path(line));
+            writes.add(
+                    new Write(
+                            line,
+                            BatchClient.encodeImport(
+                                    target.bucket(), key(line), context, value, target.mode())));
         }
         WriteBatch batch = new WriteBatch(writes, writeContexts);
         try {
             var _ =
                     target.client()
                             .resending(
-                                    "POST",
-                                    ApiClient.BATCH_TARGET,
-                                    target.writeHeaders(),
-                                    batch::send);
+                                    "POST", ApiClient.BATCH_TARGET, target.headers(), batch::send);
         } catch (RequestException e) {
             batch.pending.forEach(write -> handled.add(write.line().recordIndex()));
             listener.onFailure(batch.pending.getFirst().line(), e);
         }
-        batch.stored.forEach(line -> handled.add(line.recordIndex()));
-        mergeDuplicates(batch.stored, writeContexts);
+        batch.done.forEach(line -> handled.add(line.recordIndex()));
     }
 
     /**
@@ -139,7 +103,7 @@ final class BatchImport {
     private final class WriteBatch {
 
         private final Map<String, String> writeContexts;
-        private final List<PendingLine> stored = new ArrayList<>();
+        private final List<PendingLine> done = new ArrayList<>();
         private List<Write> pending;
         private boolean hasBeenSent;
 
@@ -159,10 +123,16 @@ final class BatchImport {
             for (int i = 0; i < results.size(); i++) {
                 BatchClient.Result result = results.get(i);
                 PendingLine line = pending.get(i).line();
-                if (result.status() == 204 && result.context() != null) {
-                    writeContexts.put(path(line), result.context());
-                    stored.add(line);
-                    listener.onDone(line, true);
+                target.warnIfPartial(result.isPartial());
+                if (result.status() == 201 || result.status() == 204) {
+                    if (result.context() != null) {
+                        writeContexts.put(path(line), result.context());
+                    }
+                    done.add(line);
+                    listener.onDone(line, result.status() == 201);
+                } else if (result.status() == 412) {
+                    done.add(line);
+                    listener.onFailure(line, new ImportedLine.ValueKeptException());
                 } else if (result.status() >= 500 || (isResend && result.status() == 429)) {
                     failed.add(pending.get(i));
                     // An unknown outcome takes precedence, so that the next attempt cancels it.
@@ -174,34 +144,6 @@ final class BatchImport {
                 throw failure;
             }
             return true;
-        }
-    }
-
-    private void mergeDuplicates(List<PendingLine> stored, Map<String, String> writeContexts) {
-        List<PendingLine> possibleDuplicates = new ArrayList<>();
-        Iterator<PendingLine> unread = stored.iterator();
-        batches.read(
-                stored.stream()
-                        .map(line ->
-                                BatchClient.encodeRequest(
-                                        "get", target.bucket(), key(line), null, null))
-                        .toList(),
-                target.readHeaders(),
-                current -> {
-                    PendingLine line = unread.next();
-                    if (current.status() != 200 && current.status() != 404) {
-                        possibleDuplicates.add(line);
-                    }
-                    return true;
-                });
-        unread.forEachRemaining(possibleDuplicates::add);
-        for (PendingLine line : possibleDuplicates) {
-            try {
-                line.line().mergeDuplicates(target, writeContexts);
-            } catch (RequestException e) {
-                listener.onFailure(line, e);
-                return;
-            }
         }
     }
 

@@ -37,7 +37,7 @@ public final class BucketImport {
         }
     }
 
-    private final ImportedLine.Target target;
+    private final ImportTarget target;
     private final RecordFormat format;
     private final boolean skipsRejectedLines;
     private final Listener listener;
@@ -69,7 +69,7 @@ public final class BucketImport {
      *     failure
      */
     public BucketImport(
-            ImportedLine.Target target,
+            ImportTarget target,
             RecordFormat format,
             boolean skipsRejectedLines,
             Listener listener) {

@@ -65,6 +65,7 @@ record RouteSample(String route, String query, Kind kind, String body) {
                 new RouteSample("POST /v1/kv/{bucket}/{key}", "", MAP, update),
                 new RouteSample("POST /v1/strong/{bucket}/{key}", "", STRONG, "{'increment':10}"),
                 new RouteSample("PUT /v1/kv-restore/{bucket}/{key}", "", VALUE, values),
+                new RouteSample("PUT /v1/kv-import/{bucket}/{key}", "", VALUE, values),
                 new RouteSample("PUT /v1/strong-restore/{bucket}/{key}", "", STRONG, NEW),
                 new RouteSample(
                         "POST /v1/batch", "", VALUE, "{'requests':[{'op':'get'," + ENTRY + "}]}"),

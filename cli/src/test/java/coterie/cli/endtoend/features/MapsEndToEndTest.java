@@ -7,12 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.KeySpacePath;
-import coterie.cli.records.ExportLine;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
-import coterie.cli.transfer.lines.ImportedLine;
-import coterie.cli.transfer.lines.MapImport;
 import coterie.client.Batch;
 import coterie.client.BlockingMapBucket;
 import coterie.client.ChangeOptions;
@@ -25,6 +21,7 @@ import coterie.client.Versioned;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.http.keys.body.MapDocument;
+import coterie.http.protocol.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -424,21 +421,20 @@ class MapsEndToEndTest {
     @ValueSource(strings = {"10", "27670116110564327424"})
     void concurrentImportsOfAbsentKeyApplyCountersOnce(String total) {
         String json = "{\"counters\":{\"n\":" + total + "}}";
-        ExportLine.ImportValue map =
-                new ExportLine.ImportValue(MapDocument.CONTENT_TYPE, json.getBytes(UTF_8), "", "");
+        byte[] body = Json.bytes(List.of(Map.of("map", json.getBytes(UTF_8))));
         for (int key = 0; key < 5; key++) {
             String path = "/v1/kv/overlap/" + total + key;
             IntStream.range(0, 4)
                     .mapToObj(node ->
-                            new ImportedLine.Target(
-                                    cluster.api(node),
-                                    KeySpacePath.ORDINARY,
-                                    "overlap",
-                                    Map.of(),
-                                    Map.of()))
-                    .map(target ->
                             CompletableFuture.runAsync(
-                                    () -> new MapImport(map).store(target, path, List.of(), null),
+                                    () ->
+                                            cluster.api(node)
+                                                    .request(
+                                                            "PUT",
+                                                            path.replace("/kv/", "/kv-import/"),
+                                                            Map.of(),
+                                                            body)
+                                                    .requireSuccess(),
                                     Thread::startVirtualThread))
                     .toList()
                     .forEach(CompletableFuture::join);

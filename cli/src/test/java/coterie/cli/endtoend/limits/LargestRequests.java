@@ -145,10 +145,8 @@ final class LargestRequests {
                     List.of(write("strong-json", JSON, jsonString()));
             case "/v1/strong-restore/{bucket}/{key}" ->
                     List.of(write("strong-restore", BINARY, random(3 * MIB)));
-            case "/v1/kv-restore/{bucket}/{key}" ->
-                    List.of(
-                            restore("siblings", restoreBody(10, MIB)),
-                            restore("one-value", restoreBody(1, 11 * MIB)));
+            case "/v1/kv-restore/{bucket}/{key}" -> restoreCases("kv-restore", "");
+            case "/v1/kv-import/{bucket}/{key}" -> restoreCases("kv-import", "?force=true");
             case "/v1/batch" -> batchCases();
             case "/v1/changes/{bucket}" ->
                     List.of(same("page", request("GET", "/v1/changes/feed?since=start")));
@@ -365,15 +363,21 @@ final class LargestRequests {
                                 NO_BODY));
     }
 
+    private List<Case> restoreCases(String route, String query) {
+        return List.of(
+                restore(route, query, "siblings", restoreBody(10, MIB)),
+                restore(route, query, "one-value", restoreBody(1, 11 * MIB)));
+    }
+
     /** A restore of a key that exists is parsed and forwarded too, before it fails. */
-    private Case restore(String name, byte[] body) {
+    private Case restore(String route, String query, String name, byte[] body) {
         return new Case(
                 name,
                 true,
                 i ->
                         request(
                                 "PUT",
-                                path("kv-restore", "b", "restored-" + name, i < 0 ? i : i % 4),
+                                path(route, "b", route + "-" + name, i < 0 ? i : i % 4) + query,
                                 JSON,
                                 body));
     }
@@ -445,7 +449,7 @@ final class LargestRequests {
 
     private String path(String route, String bucket, String name, int number) {
         // A negative number is a request by itself, which needs a new key only for a restore.
-        int index = route.equals("kv-restore") ? number : Math.abs(number);
+        int index = List.of("kv-restore", "kv-import").contains(route) ? number : Math.abs(number);
         return "/v1/" + route + "/" + bucket + "/" + key(bucket, name, index);
     }
 

@@ -270,26 +270,32 @@ class MixedClusterTest {
                 Files.write(
                         directory.resolve("rows"),
                         IntStream.range(0, 300).mapToObj(i -> "{\"id\":" + i + "}").toList());
-        for (int node : List.of(old, upgraded)) {
-            String bucket = "imported" + node;
-            assertThat(
-                            CliResult.run(
-                                            "import",
-                                            bucket,
-                                            rows.toString(),
-                                            "--key-field=id",
-                                            "--url",
-                                            cluster.url(node))
-                                    .err())
-                    .contains("300 stored");
-            String exported =
-                    CliResult.run("export", bucket, "--url", cluster.url(old)).assertSuccess();
-            assertThat(exported.lines()).hasSize(300);
-            assertThat(
-                            CliResult.run("export", bucket, "--url", cluster.url(upgraded))
-                                    .assertSuccess())
-                    .isEqualTo(exported);
-        }
+        assertThat(
+                        CliResult.run(
+                                        "import",
+                                        "old",
+                                        rows.toString(),
+                                        "--key-field=id",
+                                        "--url",
+                                        cluster.url(old))
+                                .err())
+                .contains("needs version 0.11");
+        String bucket = "imported";
+        assertThat(
+                        CliResult.run(
+                                        "import",
+                                        bucket,
+                                        rows.toString(),
+                                        "--key-field=id",
+                                        "--url",
+                                        cluster.url(upgraded))
+                                .err())
+                .contains("300 stored");
+        String exported =
+                CliResult.run("export", bucket, "--url", cluster.url(old)).assertSuccess();
+        assertThat(exported.lines()).hasSize(300);
+        assertThat(CliResult.run("export", bucket, "--url", cluster.url(upgraded)).assertSuccess())
+                .isEqualTo(exported);
     }
 
     private static int putExpiring(PartitionableCluster cluster, int node) {

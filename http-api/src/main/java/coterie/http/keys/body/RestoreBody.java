@@ -6,6 +6,7 @@ import coterie.cluster.api.KeyWrite;
 import coterie.cluster.register.RequestId;
 import coterie.cluster.transport.PeerSettings;
 import coterie.http.edge.BodyReader;
+import coterie.http.edge.Expiry;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.storage.version.Content;
@@ -14,6 +15,7 @@ import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -23,7 +25,7 @@ import tools.jackson.core.JsonToken;
 public final class RestoreBody {
 
     private static final List<String> FIELDS =
-            List.of("contentType", "base64", "map", "delete", "expiresAt");
+            List.of("contentType", "base64", "map", "delete", "expiresAt", "ttl");
 
     /** The space in a message for a value's dot, times and lengths. */
     private static final int VALUE_OVERHEAD_BYTES = 40;
@@ -33,11 +35,13 @@ public final class RestoreBody {
 
     private final List<Value> values = new ArrayList<>();
     private final int maxBytes;
+    private final ToLongFunction<Expiry> expiresAt;
     private long bytes;
     private boolean hasMap;
     private long mapExpiresAtMillis = Value.NEVER;
 
-    private RestoreBody(int maxBytes) {
+    private RestoreBody(int maxBytes, ToLongFunction<Expiry> expiresAt) {
+        this.expiresAt = expiresAt;
         this.maxBytes = maxBytes;
     }
 
@@ -57,8 +61,9 @@ public final class RestoreBody {
      *
      * @throws RequestRejectedException naming what is wrong
      */
-    public static KeyWrite parse(byte[] json, int maxValueBytes) {
-        RestoreBody body = new RestoreBody(maxRecordBytes(maxValueBytes));
+    public static KeyWrite.Restore parse(
+            byte[] json, int maxValueBytes, ToLongFunction<Expiry> expiresAt) {
+        RestoreBody body = new RestoreBody(maxRecordBytes(maxValueBytes), expiresAt);
         try (JsonParser parser = Json.parser(json)) {
             boolean isArray = parser.nextToken() == JsonToken.START_ARRAY;
             for (int index = 0; isArray && parser.nextToken() != JsonToken.END_ARRAY; index++) {
@@ -81,7 +86,7 @@ public final class RestoreBody {
                 != 1) {
             throw entry.invalid("must have exactly one of base64, map and delete");
         }
-        long expiresAtMillis = entry.expiry().expiresAtMillis();
+        long expiresAtMillis = expiresAt.applyAsLong(entry.expiry());
         if (entry.optional("delete") != null) {
             add(Tombstone.TOMBSTONE);
         } else if (entry.optional("base64") != null) {

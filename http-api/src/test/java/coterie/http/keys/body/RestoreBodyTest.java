@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.cluster.api.KeyWrite;
+import coterie.http.edge.Expiry;
 import coterie.http.protocol.Json;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.update.Change;
@@ -38,7 +39,8 @@ class RestoreBodyTest {
     }
 
     private static KeyWrite.Restore parse(Map<String, Object> value) {
-        return (KeyWrite.Restore) RestoreBody.parse(Json.bytes(List.of(value)), 1);
+        return (KeyWrite.Restore)
+                RestoreBody.parse(Json.bytes(List.of(value)), 1, Expiry::expiresAtMillis);
     }
 
     private static Siblings restoreAt(int replica, String map) {
