@@ -4,7 +4,6 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
 import coterie.cli.api.UnreachableException;
-import coterie.cli.transfer.BackupDownload;
 import coterie.config.FileProblem;
 import coterie.http.admin.PreparedBackup.Status;
 import java.io.IOException;

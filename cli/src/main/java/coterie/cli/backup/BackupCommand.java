@@ -1,4 +1,4 @@
-package coterie.cli.transfer;
+package coterie.cli.backup;
 
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.StandardStream;

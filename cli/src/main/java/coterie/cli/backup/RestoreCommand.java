@@ -1,4 +1,4 @@
-package coterie.cli.transfer;
+package coterie.cli.backup;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.MemberClients;
