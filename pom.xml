@@ -29,7 +29,7 @@
         <module>features</module>
         <module>node</module>
         <module>simulator</module>
-        <module>features/dynamodb</module>
+        <module>dynamodb</module>
         <module>clients/java</module>
         <module>http-api</module>
         <module>server</module>

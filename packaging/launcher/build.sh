@@ -12,8 +12,8 @@ is_outdated() {
     [ ! -f "$lib/$part/built" ] || [ -n "$(
         cd "$root"
         find ring/src/main consensus/src/main storage/src/main cluster/src/main replication/src/main features/src/main \
-            node/src/main features/dynamodb/src/main clients/java/src/main http-api/src/main server/src/main \
-            cli/src/main $more_sources pom.xml ./*/pom.xml features/*/pom.xml clients/*/pom.xml simulator/*/pom.xml \
+            node/src/main dynamodb/src/main clients/java/src/main http-api/src/main server/src/main \
+            cli/src/main $more_sources pom.xml ./*/pom.xml clients/*/pom.xml simulator/*/pom.xml \
             -newer "$lib/$part/built" 2>/dev/null | head -n 1
     )" ]
 }

@@ -124,10 +124,10 @@ class ModulesTest {
     @Test
     void dynamoDbApiDependsOnlyOnCoreModulesAndJackson() {
         classes()
-                .that(inModule("features/dynamodb"))
+                .that(inModule("dynamodb"))
                 .should()
                 .onlyDependOnClassesThat(
-                        inModule("features/dynamodb")
+                        inModule("dynamodb")
                                 .or(NODE_MODULES)
                                 .or(inModule("storage"))
                                 .or(inModule("ring"))

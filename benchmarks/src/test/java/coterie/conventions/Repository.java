@@ -29,7 +29,7 @@ final class Repository {
                     "features",
                     "node",
                     "simulator",
-                    "features/dynamodb",
+                    "dynamodb",
                     "clients/java",
                     "http-api",
                     "server",

@@ -696,7 +696,7 @@ class LauncherTest {
         launchWithMaven(maven, "bench").assertSuccess();
         assertThat(builds).hasContent("cli\nbenchmarks\nbenchmarks");
 
-        touchSources("features/dynamodb/src/main");
+        touchSources("dynamodb/src/main");
         launchWithMaven(maven, "get b k").assertSuccess();
         assertThat(builds).hasContent("cli\nbenchmarks\nbenchmarks\ncli");
     }

@@ -1,5 +1,5 @@
 /**
- * Backs up a whole cluster as one logical copy, and restores it.
+ * Backs up a whole cluster as one logical copy, or one node as its files, and restores them.
  *
  * <p>A {@link coterie.cli.backup.store.BackupManifest} lists the files of a backup, and a {@link
  * coterie.cli.backup.store.BackupStore} holds them.

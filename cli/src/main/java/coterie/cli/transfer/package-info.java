@@ -1,4 +1,4 @@
-/** Commands that import, export, back up and restore data. */
+/** Commands that import and export data. */
 @NullMarked
 package coterie.cli.transfer;
 

@@ -7,7 +7,6 @@
         <groupId>io.coterie</groupId>
         <artifactId>coterie</artifactId>
         <version>0.11.0-SNAPSHOT</version>
-        <relativePath>../../pom.xml</relativePath>
     </parent>
     <artifactId>coterie-dynamodb</artifactId>
     <name>Coterie DynamoDB API</name>
