@@ -1,5 +1,6 @@
 package coterie.node;
 
+import coterie.features.scan.ListRegisters;
 import coterie.cluster.message.MessageCodec;
 import coterie.features.feed.FeedPeerRequest;
 import coterie.features.scan.ListPartitions;
@@ -20,17 +21,17 @@ public final class PeerProtocols {
 
     public static final MessageCodec CODEC =
             new MessageCodec(
-                    ReplicaRead.MESSAGES,
-                    WriteRequest.MESSAGES,
-                    RepairRequest.MESSAGES,
-                    IsCopied.MESSAGES,
-                    AcceptLoss.MESSAGES,
-                    RollbackMessage.MESSAGES,
-                    RegisterRequest.MESSAGES,
-                    ReadRange.MESSAGES,
-                    ListPartitions.MESSAGES,
-                    FeedPeerRequest.MESSAGES,
-                    ReportRequest.MESSAGES);
+                    ReplicaRead.messages(),
+                    WriteRequest.messages(),
+                    RepairRequest.messages(),
+                    IsCopied.messages(),
+                    AcceptLoss.messages(),
+                    RollbackMessage.messages(),
+                    RegisterRequest.messages(),
+                    ReadRange.messages(),
+                    ListPartitions.messages(), ListRegisters.messages(),
+                    FeedPeerRequest.messages(),
+                    ReportRequest.messages());
 
     private PeerProtocols() {}
 }

@@ -1,5 +1,6 @@
 package coterie.node;
 
+import coterie.features.scan.ListRegisters;
 import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.message.TransferStatus;
@@ -141,6 +142,7 @@ final class Shard {
             case ListPartitions list ->
                     new KeyListings(context, list, shardCount)
                             .serve(reply -> context.reply(from, reply));
+            case ListRegisters list -> strongShard.serve(from, list);
             case ReadRange range when range.fetch().isStrong() -> strongShard.serve(from, range);
             case ReadRange range -> new RangeReplica(context).serve(from, range);
             case ReportRequest report -> reporting.serve(from, report);

@@ -6,7 +6,6 @@ import coterie.cluster.message.MessageFields;
 import coterie.cluster.message.MessageTable;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
-import coterie.features.strong.register.RegisterRequest;
 import coterie.ring.Epoch;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
@@ -35,11 +34,6 @@ public record ListPartitions(
         List<Start> starts)
         implements PeerRequest<ListPartitions.Pages> {
 
-    public static final MessageTable MESSAGES =
-            MessageTable.of(
-                    row(0x0D, ListPartitions.class, ListPartitions::decode),
-                    row(0x8D, Pages.class, Pages::decode));
-
     private static final int MIN_START_BYTES = 3;
 
     public ListPartitions {
@@ -47,6 +41,12 @@ public record ListPartitions(
             throw new IllegalArgumentException("a listing must name a partition");
         }
     }
+
+    public static MessageTable messages() {
+return MessageTable.of(
+                    row(0x0D, ListPartitions.class, ListPartitions::decode),
+                    row(0x8D, Pages.class, Pages::decode));
+}
 
     /** A partition, and the key after which to list it. */
     public record Start(PartitionId partition, byte @Nullable [] after) {}
@@ -63,7 +63,7 @@ public record ListPartitions(
         return starts.getFirst().partition();
     }
 
-    /** As for any {@link RegisterRequest}, the handler of strong keys compares the epochs. */
+    /** The handler of strong keys compares the epochs itself. */
     @Override
     public boolean acceptsAnyEpoch() {
         return isStrong;

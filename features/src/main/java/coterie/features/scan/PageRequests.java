@@ -5,7 +5,6 @@ import coterie.cluster.api.ListRequest;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.shard.CallFailure;
 import coterie.cluster.shard.ShardContext;
-import coterie.features.strong.register.RegisterRequest.ListRegisters;
 import coterie.ring.NodeId;
 import coterie.storage.ShardMap;
 import java.util.ArrayList;

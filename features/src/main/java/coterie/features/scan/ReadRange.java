@@ -14,10 +14,11 @@ import coterie.storage.binary.Output;
 /** Asks for one page of a range of ordinary or strong keys. */
 public record ReadRange(long id, Epoch epoch, RangeFetch fetch) implements PeerRequest<RangePage> {
 
-    public static final MessageTable MESSAGES =
-            MessageTable.of(
+    public static MessageTable messages() {
+return MessageTable.of(
                     row(0x0C, ReadRange.class, ReadRange::decode),
                     row(0x8C, RangePage.class, RangePage::decode));
+}
 
     @Override
     public PartitionId partition(Partitioner partitioner) {

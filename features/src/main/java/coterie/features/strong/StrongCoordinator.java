@@ -60,7 +60,7 @@ final class StrongCoordinator {
         this.queues = new KeyQueues(shard.environment(), cleanup, this::proposeLocally);
         this.turns = new RegionTurns(shard.environment(), queues::propose);
         this.selector = new ProposerSelector(shard);
-        this.forwarded = new ForwardedRequests(shard, RegisterRequest.MESSAGES);
+        this.forwarded = new ForwardedRequests(shard, RegisterRequest.messages());
     }
 
     void execute(StrongRequest request, Consumer<StrongOutcome> listener) {

@@ -13,9 +13,9 @@ import coterie.cluster.register.RegisterState;
 import coterie.cluster.shard.ShardContext;
 import coterie.features.scan.ListPartitions;
 import coterie.features.scan.PartitionPage;
-import coterie.features.strong.register.RegisterReply.Listed;
+import coterie.features.scan.ListRegisters.Listed;
 import coterie.features.strong.register.RegisterRequest;
-import coterie.features.strong.register.RegisterRequest.ListRegisters;
+import coterie.features.scan.ListRegisters;
 import coterie.features.strong.replica.MaintenanceListener;
 import coterie.features.strong.replica.StoredAcceptors;
 import coterie.features.strong.replica.StoredRegister;
@@ -60,7 +60,7 @@ record StrongListings(
                         true,
                         request.bucket(),
                         request.prefix(),
-                        Math.min(request.limit(), RegisterRequest.MAX_REGISTERS),
+                        Math.min(request.limit(), ListRegisters.MAX_KEYS),
                         List.of(request.start()));
         serve(listing, 1, DeletedRun.DISABLED, reply -> listener.accept(toListed(reply)));
     }
@@ -88,7 +88,7 @@ record StrongListings(
                                     request.bucket(),
                                     request.prefix(),
                                     start.after(),
-                                    Math.min(limit, RegisterRequest.MAX_REGISTERS)),
+                                    Math.min(limit, ListRegisters.MAX_KEYS)),
                             RegisterRequest.MAX_PAGE_BYTES,
                             maxRunKeys,
                             VotedTombstones.INSTANCE));

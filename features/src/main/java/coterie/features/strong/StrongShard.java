@@ -1,5 +1,6 @@
 package coterie.features.strong;
 
+import coterie.features.scan.ListRegisters;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
@@ -243,6 +244,11 @@ public final class StrongShard implements StrongKeyDamage {
         listings.serve(request, shardCount, reply -> shard.reply(from, reply));
     }
 
+    /** Serves a listing of one partition, without runs of deleted keys. */
+    public void serve(NodeId from, ListRegisters request) {
+        listings.serve(request, reply -> shard.reply(from, reply));
+    }
+
     /** Serves another node's request. */
     public void serve(NodeId from, RegisterRequest<?> request) {
         Consumer<PeerReply> onReply = reply -> shard.reply(from, reply);
@@ -256,7 +262,6 @@ public final class StrongShard implements StrongKeyDamage {
             }
             case RegisterRequest.Propose propose ->
                     coordinator.onForwardedRequest(from, propose, onReply);
-            case RegisterRequest.ListRegisters list -> listings.serve(list, onReply);
             case RegisterRequest.Fetch fetch -> pageServer.fetch(fetch, onReply);
             case RegisterRequest.Compare compare -> {
                 sweeps.staleReplicas().onCompareRequest(from, compare);

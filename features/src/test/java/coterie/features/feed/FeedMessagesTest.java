@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 @Tag("fuzzing")
 class FeedMessagesTest {
 
-    private static final MessageCodec CODEC = new MessageCodec(FeedPeerRequest.MESSAGES);
+    private static final MessageCodec CODEC = new MessageCodec(FeedPeerRequest.messages());
     private static final Key KEY = Key.of("b", new byte[] {1});
     private static final ChangeFilter FILTER = new ChangeFilter("b", false, new byte[] {1}, 0, 8);
     private static final ChangePosition POSITION = new ChangePosition(-7, 300);

@@ -16,10 +16,11 @@ import coterie.storage.binary.Output;
 public record ReportRequest(long id, Epoch epoch, String topic)
         implements PeerRequest<ReportRequest.ReportReply> {
 
-    public static final MessageTable MESSAGES =
-            MessageTable.of(
+    public static MessageTable messages() {
+return MessageTable.of(
                     row(0x0A, ReportRequest.class, ReportRequest::decode),
                     row(0x8B, ReportReply.class, ReportReply::decode));
+}
 
     @Override
     public PartitionId partition(Partitioner partitioner) {

@@ -12,7 +12,7 @@ import coterie.cluster.api.Failure;
 import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
 import coterie.features.scan.ListPartitions;
-import coterie.features.strong.register.RegisterRequest.ListRegisters;
+import coterie.features.scan.ListRegisters;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.property.Property;
 import java.util.ArrayList;

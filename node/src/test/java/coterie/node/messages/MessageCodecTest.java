@@ -1,5 +1,6 @@
 package coterie.node.messages;
 
+import coterie.features.scan.ListRegisters;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -17,8 +18,6 @@ import coterie.features.feed.FeedPeerRequest;
 import coterie.features.scan.ListPartitions;
 import coterie.features.scan.RangePage;
 import coterie.features.scan.ReadRange;
-import coterie.features.strong.register.RegisterReply;
-import coterie.features.strong.register.RegisterRequest;
 import coterie.node.PeerProtocols;
 import coterie.replication.repair.AcceptLoss;
 import coterie.replication.repair.RepairReply;
@@ -76,8 +75,8 @@ class MessageCodecTest {
                             && !(message instanceof FeedPeerRequest.Changes)
                             && !(message instanceof FeedPeerRequest.AwaitChanges)
                             && !(message instanceof RangePage)
-                            && !(message instanceof RegisterRequest.ListRegisters)
-                            && !(message instanceof RegisterReply.Listed)) {
+                            && !(message instanceof ListRegisters)
+                            && !(message instanceof ListRegisters.Listed)) {
                         assertThat(decoded).isEqualTo(message);
                     }
                     kinds.add(message.getClass());

@@ -1,5 +1,6 @@
 package coterie.node.messages;
 
+import coterie.features.scan.ListRegisters;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.StrongRequest;
@@ -225,7 +226,7 @@ final class RegisterExamples {
                             new TreeMap<>(Map.of(KEYS.generate(random), ballot(random))));
             case 9 -> new RegisterReply.StaleKeys(id, epoch, List.of(KEYS.generate(random)));
             case 6 ->
-                    new RegisterRequest.ListRegisters(
+                    new ListRegisters(
                             id,
                             epoch,
                             KEYS.generate(random).bucket(),
@@ -244,7 +245,7 @@ final class RegisterExamples {
                                 .limit(random.nextInt(5))
                                 .toList();
                 boolean hasMore = !entries.isEmpty() && random.nextBoolean();
-                yield new RegisterReply.Listed(id, epoch, entries, hasMore);
+                yield new ListRegisters.Listed(id, epoch, entries, hasMore);
             }
             case 4 ->
                     new RegisterRequest.Fetch(

@@ -76,7 +76,7 @@ public final class Coordinator {
         this.replica = replica;
         this.prunedEntries = prunedEntries;
         this.hintWriter = new HintWriter(shard);
-        this.forwardedRequests = new ForwardedRequests(shard, WriteRequest.MESSAGES);
+        this.forwardedRequests = new ForwardedRequests(shard, WriteRequest.messages());
         this.observer = observer;
     }
 

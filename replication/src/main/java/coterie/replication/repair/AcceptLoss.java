@@ -22,10 +22,11 @@ import org.jspecify.annotations.Nullable;
 public record AcceptLoss(long id, Epoch epoch, PartitionId partition, @Nullable String bucket)
         implements PeerRequest<AcceptLoss.LossAccepted> {
 
-    public static final MessageTable MESSAGES =
-            MessageTable.of(
+    public static MessageTable messages() {
+return MessageTable.of(
                     row(0x1E, AcceptLoss.class, AcceptLoss::decode),
                     row(0x9E, LossAccepted.class, LossAccepted::decode));
+}
 
     @Override
     public PartitionId partition(Partitioner partitioner) {

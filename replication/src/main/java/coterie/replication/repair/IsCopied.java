@@ -21,10 +21,11 @@ import coterie.storage.binary.Output;
 public record IsCopied(long id, Epoch epoch, PartitionId partition, String bucket, long checkId)
         implements PeerRequest<IsCopied.Copied> {
 
-    public static final MessageTable MESSAGES =
-            MessageTable.of(
+    public static MessageTable messages() {
+return MessageTable.of(
                     row(0x1D, IsCopied.class, IsCopied::decode),
                     row(0x9D, Copied.class, Copied::decode));
+}
 
     @Override
     public PartitionId partition(Partitioner partitioner) {

@@ -32,8 +32,25 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("EnumOrdinal") // the enum is append-only, which a test enforces
 public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest<R> {
 
-    MessageTable MESSAGES =
-            MessageTable.of(
+    /** The maximum page size of {@link LeafVersions}. */
+    int MAX_VERSIONS = 512;
+
+    /** The maximum page size of {@link FetchRecords}. */
+    int MAX_RECORDS = 512;
+
+    /**
+     * A page of records ends at this many bytes of values. It always includes its first record,
+     * because even the largest record fits in a frame.
+     */
+    int MAX_PAGE_BYTES = 512 << 10;
+
+    /** The maximum number of tombstones per {@link CollectTombstones}. */
+    int MAX_TOMBSTONES = 256;
+
+    PartitionId partition();
+
+    static MessageTable messages() {
+return MessageTable.of(
                     row(0x10, TreeNode.class, TreeNode::decode, 0x19, TreeNode::isSplit),
                     row(
                             0x11,
@@ -78,23 +95,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
                             0x99,
                             RepairReply.SegmentDigests.class,
                             RepairReply.SegmentDigests::decode));
-
-    /** The maximum page size of {@link LeafVersions}. */
-    int MAX_VERSIONS = 512;
-
-    /** The maximum page size of {@link FetchRecords}. */
-    int MAX_RECORDS = 512;
-
-    /**
-     * A page of records ends at this many bytes of values. It always includes its first record,
-     * because even the largest record fits in a frame.
-     */
-    int MAX_PAGE_BYTES = 512 << 10;
-
-    /** The maximum number of tombstones per {@link CollectTombstones}. */
-    int MAX_TOMBSTONES = 256;
-
-    PartitionId partition();
+}
 
     @Override
     default PartitionId partition(Partitioner partitioner) {

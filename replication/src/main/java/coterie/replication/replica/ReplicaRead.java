@@ -44,11 +44,6 @@ public record ReplicaRead(
         List<OtherKey> others)
         implements PeerRequest<ReadReply> {
 
-    public static final MessageTable MESSAGES =
-            MessageTable.of(
-                    row(0x01, ReplicaRead.class, ReplicaRead::decode),
-                    row(0x81, ReadReply.class, ReadReply::decode));
-
     public static final int MAX_OTHERS = 127;
 
     private static final int WITH_HINTS = 1;
@@ -57,6 +52,12 @@ public record ReplicaRead(
     private static final int WITH_REGISTERS = 8;
     private static final int WITH_RECEIPT = 16;
     private static final int WITH_OTHERS = 32;
+
+    public static MessageTable messages() {
+return MessageTable.of(
+                    row(0x01, ReplicaRead.class, ReplicaRead::decode),
+                    row(0x81, ReadReply.class, ReadReply::decode));
+}
 
     public record OtherKey(Key key, @Nullable VersionDigest knownDigest) {}
 

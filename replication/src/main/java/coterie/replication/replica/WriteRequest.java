@@ -39,8 +39,10 @@ import org.jspecify.annotations.Nullable;
 /** A peer request that stores a record under an ordinary key. */
 public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R> {
 
-    MessageTable MESSAGES =
-            MessageTable.of(
+    Key key();
+
+    static MessageTable messages() {
+return MessageTable.of(
                     row(0x02, Replicate.class, Replicate::decode),
                     row(0x03, ForwardWrite.class, ForwardWrite::decode),
                     row(0x06, DeliverHint.class, DeliverHint::decode),
@@ -49,8 +51,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     row(0x0F, ReplicatePatch.class, ReplicatePatch::decode),
                     row(0x83, ForwardReply.class, ForwardReply::decode),
                     row(0x87, HintDelivered.class, HintDelivered::decode));
-
-    Key key();
+}
 
     @Override
     default PartitionId partition(Partitioner partitioner) {

@@ -13,8 +13,8 @@ import coterie.storage.binary.Output;
 /** A message by which members detect that a data directory was restored from an older copy. */
 public sealed interface RollbackMessage extends NodeMessage {
 
-    MessageTable MESSAGES =
-            MessageTable.of(
+    static MessageTable messages() {
+return MessageTable.of(
                     row(
                             0xA3,
                             WitnessRequest.class,
@@ -23,6 +23,7 @@ public sealed interface RollbackMessage extends NodeMessage {
                             0xA4,
                             WitnessReply.class,
                             (_, epoch, in) -> WitnessReply.decode(epoch, in)));
+}
 
     /**
      * What a member knows of purges. Both fields are in purge time, which the members share.

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Golden tests of the wire format of repair messages. */
 class RepairLayoutTest {
 
-    private static final MessageCodec CODEC = new MessageCodec(RepairRequest.MESSAGES);
+    private static final MessageCodec CODEC = new MessageCodec(RepairRequest.messages());
 
     private static final long ID = 0x0102;
     private static final Epoch EPOCH = new Epoch(5);

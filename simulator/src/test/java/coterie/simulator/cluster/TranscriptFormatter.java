@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.features.scan.ListRegisters;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.QuorumReceipt;
@@ -90,9 +91,9 @@ final class TranscriptFormatter {
             case RegisterReply.Digests digests -> "Digests, " + digests.digests().size();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
             case RegisterReply.Registers page -> "Registers, " + page.registers().size();
-            case RegisterRequest.ListRegisters list ->
+            case ListRegisters list ->
                     "ListRegisters " + list.bucket() + " of " + list.start().partition();
-            case RegisterReply.Listed page -> "Listed, " + page.entries().size();
+            case ListRegisters.Listed page -> "Listed, " + page.entries().size();
             case RegisterRequest.Propose propose -> "Propose " + propose.key();
             case RegisterReply.AcceptorResponse response ->
                     response.result().getClass().getSimpleName();

@@ -5,8 +5,6 @@ import coterie.cluster.message.MessageFields;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.RegisterCodec;
-import coterie.features.scan.PartitionPage;
-import coterie.features.scan.PartitionPage.Entry;
 import coterie.replication.repair.RepairReply;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -111,61 +109,6 @@ public sealed interface RegisterReply extends PeerReply {
                                 new AcceptorRequest.Copy(ballot, RegisterCodec.decodeState(in))));
             }
             return new Registers(id, epoch, registers, resumeAfter);
-        }
-    }
-
-    /**
-     * A page of a replica's strong keys, in byte order.
-     *
-     * @param hasMore whether more keys follow the last entry
-     */
-    record Listed(long id, Epoch epoch, List<Entry> entries, boolean hasMore)
-            implements RegisterReply {
-
-        private static final int HAS_MORE = 1;
-        private static final int PRESENT = 1;
-
-        /** The minimum encoded size of a key, flags and a ballot. */
-        private static final int MIN_ENTRY_BYTES = 2 + 1 + 2 + Long.BYTES;
-
-        /**
-         * @throws IllegalArgumentException if the page is empty but not the last
-         */
-        public Listed {
-            entries = List.copyOf(entries);
-            if (hasMore && entries.isEmpty()) {
-                throw new IllegalArgumentException("an empty page must be the last");
-            }
-        }
-
-        public PartitionPage toPage() {
-            byte[] resumeAfter = hasMore ? entries.getLast().key() : null;
-            return new PartitionPage(entries, resumeAfter, true, null);
-        }
-
-        @Override
-        public void encode(Output out) {
-            out.u8(hasMore ? HAS_MORE : 0);
-            out.varint(entries.size());
-            for (Entry entry : entries) {
-                MessageFields.putBytes(out, entry.key());
-                out.u8(entry.isPresent() ? PRESENT : 0);
-                RegisterCodec.encode(out, entry.ballot());
-            }
-        }
-
-        static Listed decode(long id, Epoch epoch, Input in) throws MalformedException {
-            boolean hasMore = (in.u8() & HAS_MORE) != 0;
-            int count =
-                    MessageFields.requireAtMost(
-                            RegisterRequest.MAX_REGISTERS, in.count(MIN_ENTRY_BYTES), "registers");
-            List<Entry> entries = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                byte[] key = MessageFields.readBytes(in);
-                boolean isPresent = (in.u8() & PRESENT) != 0;
-                entries.add(new Entry(key, RegisterCodec.decodeBallot(in), isPresent));
-            }
-            return new Listed(id, epoch, entries, hasMore);
         }
     }
 

@@ -9,7 +9,6 @@ import coterie.cluster.message.PeerRequest;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.FencingToken;
 import coterie.cluster.register.RegisterCodec;
-import coterie.features.scan.ListPartitions;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -31,12 +30,19 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface RegisterRequest<R extends RegisterReply> extends PeerRequest<R> {
 
-    MessageTable MESSAGES =
-            MessageTable.of(
+    /**
+     * The maximum number of registers per {@link Fetch} or {@link Compare}.
+     */
+    int MAX_REGISTERS = 512;
+
+    /** A page ends at this many bytes of values, but always includes its first register. */
+    int MAX_PAGE_BYTES = 512 << 10;
+
+    static MessageTable messages() {
+return MessageTable.of(
                     row(0x20, AcceptorCall.class, AcceptorCall::decode),
                     row(0x21, Propose.class, Propose::decode),
                     row(0x22, Fetch.class, Fetch::decode),
-                    row(0x23, ListRegisters.class, ListRegisters::decode),
                     row(0x24, Compare.class, Compare::decode),
                     row(0x25, TreeNode.class, TreeNode::decode),
                     row(0x26, Segments.class, Segments::decode),
@@ -46,17 +52,9 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
                             RegisterReply.AcceptorResponse::decode),
                     row(0xB1, RegisterReply.ProposeReply.class, RegisterReply.ProposeReply::decode),
                     row(0xB2, RegisterReply.Registers.class, RegisterReply.Registers::decode),
-                    row(0xB3, RegisterReply.Listed.class, RegisterReply.Listed::decode),
                     row(0xB4, RegisterReply.StaleKeys.class, RegisterReply.StaleKeys::decode),
                     row(0xB5, RegisterReply.Digests.class, RegisterReply.Digests::decode));
-
-    /**
-     * The maximum number of registers per {@link Fetch}, {@link Compare} or {@link ListRegisters}.
-     */
-    int MAX_REGISTERS = 512;
-
-    /** A page ends at this many bytes of values, but always includes its first register. */
-    int MAX_PAGE_BYTES = 512 << 10;
+}
 
     /** The request's handler compares the epochs itself. */
     @Override
@@ -194,63 +192,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
                     MessageFields.readPartition(in),
                     MessageFields.readOptionalKey(in),
                     in.u8() != 0);
-        }
-    }
-
-    /**
-     * Expands a run of deleted keys that {@link ListPartitions} has returned. It requests the next
-     * keys of a bucket in one partition, each deleted one with its ballot. The reply is {@link
-     * RegisterReply.Listed}, or a rejection if the receiver is incomplete.
-     */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    record ListRegisters(
-            long id,
-            Epoch epoch,
-            String bucket,
-            byte[] prefix,
-            int limit,
-            ListPartitions.Start start)
-            implements RegisterRequest<RegisterReply.Listed> {
-
-        private static final int WITH_AFTER = 1;
-
-        @Override
-        public PartitionId partition(Partitioner partitioner) {
-            return start.partition();
-        }
-
-        @Override
-        public ResponseTiming responseTiming() {
-            return ResponseTiming.PROMPT;
-        }
-
-        @Override
-        public Class<RegisterReply.Listed> replyType() {
-            return RegisterReply.Listed.class;
-        }
-
-        @Override
-        public void encode(Output out) {
-            byte[] after = start.after();
-            out.u16(start.partition().value());
-            MessageFields.putBucket(out, bucket);
-            out.u8(after != null ? WITH_AFTER : 0);
-            out.u32(limit);
-            MessageFields.putBytes(out, prefix);
-            if (after != null) {
-                MessageFields.putBytes(out, after);
-            }
-        }
-
-        static ListRegisters decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = MessageFields.readPartition(in);
-            String bucket = MessageFields.readBucket(in);
-            boolean hasAfter = (in.u8() & WITH_AFTER) != 0;
-            int limit = MessageFields.readNonNegativeInt(in);
-            byte[] prefix = MessageFields.readBytes(in);
-            byte[] after = hasAfter ? MessageFields.readBytes(in) : null;
-            return new ListRegisters(
-                    id, epoch, bucket, prefix, limit, new ListPartitions.Start(partition, after));
         }
     }
 

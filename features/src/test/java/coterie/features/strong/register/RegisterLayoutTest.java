@@ -1,5 +1,6 @@
 package coterie.features.strong.register;
 
+import coterie.features.scan.ListRegisters;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.Test;
  */
 class RegisterLayoutTest {
 
-    private static final MessageCodec CODEC = new MessageCodec(RegisterRequest.MESSAGES);
+    private static final MessageCodec CODEC = new MessageCodec(RegisterRequest.messages(), ListRegisters.messages());
 
     private static final Epoch EPOCH = new Epoch(5);
     private static final String HEADER = "0000000000000102" + "0000000000000005";
@@ -137,15 +138,15 @@ class RegisterLayoutTest {
     void encodesListings() {
         byte[] keyBytes = "k".getBytes(UTF_8);
         assertLayout(
-                new RegisterRequest.ListRegisters(
+                new ListRegisters(
                         0x102, EPOCH, "b", keyBytes, 100, new Start(new PartitionId(63), keyBytes)),
                 "23" + HEADER + "003f" + "0162" + "01" + "00000064" + "016b" + "016b");
         assertLayout(
-                new RegisterRequest.ListRegisters(
+                new ListRegisters(
                         0x102, EPOCH, "b", keyBytes, 100, new Start(new PartitionId(63), null)),
                 "23" + HEADER + "003f" + "0162" + "00" + "00000064" + "016b");
         assertLayout(
-                new RegisterReply.Listed(
+                new ListRegisters.Listed(
                         0x102,
                         EPOCH,
                         List.of(
@@ -154,7 +155,7 @@ class RegisterLayoutTest {
                         true),
                 "b3" + HEADER + "01" + "02" + "016b01" + BALLOT_BYTES + "016b00" + BALLOT_BYTES);
         assertLayout(
-                new RegisterReply.Listed(0x102, EPOCH, List.of(), false), "b3" + HEADER + "0000");
+                new ListRegisters.Listed(0x102, EPOCH, List.of(), false), "b3" + HEADER + "0000");
     }
 
     @Test
