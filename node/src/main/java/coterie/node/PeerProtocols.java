@@ -1,9 +1,9 @@
 package coterie.node;
 
-import coterie.features.scan.ListRegisters;
 import coterie.cluster.message.MessageCodec;
 import coterie.features.feed.FeedPeerRequest;
 import coterie.features.scan.ListPartitions;
+import coterie.features.scan.ListRegisters;
 import coterie.features.scan.ReadRange;
 import coterie.features.strong.register.RegisterRequest;
 import coterie.node.report.ReportRequest;
@@ -29,7 +29,8 @@ public final class PeerProtocols {
                     RollbackMessage.messages(),
                     RegisterRequest.messages(),
                     ReadRange.messages(),
-                    ListPartitions.messages(), ListRegisters.messages(),
+                    ListPartitions.messages(),
+                    ListRegisters.messages(),
                     FeedPeerRequest.messages(),
                     ReportRequest.messages());
 

@@ -1,6 +1,5 @@
 package coterie.node;
 
-import coterie.features.scan.ListRegisters;
 import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.message.TransferStatus;
@@ -13,6 +12,7 @@ import coterie.features.feed.FeedPeerRequest;
 import coterie.features.feed.FeedReplica;
 import coterie.features.scan.KeyListings;
 import coterie.features.scan.ListPartitions;
+import coterie.features.scan.ListRegisters;
 import coterie.features.scan.RangeReplica;
 import coterie.features.scan.ReadRange;
 import coterie.features.scan.ScanCoordinator;

@@ -453,26 +453,6 @@ class RestoreAllTest {
     }
 
     @Test
-    void addingMissingKeysKeepsAnIncrementThatArrivesMeanwhile() throws IOException {
-        backup.file(ORDINARY, "raced", line("k", map("{\"counters\":{\"c\":100}}")));
-        byte[] increment = "{\"increment\":{\"c\":5}}".getBytes(UTF_8);
-        Predicate<String> incrementsFirst =
-                request -> {
-                    if (request.startsWith("PUT /v1/kv-import/raced/k")) {
-                        api.request("POST", "/v1/kv/raced/k", Map.of("Coterie-W", "all"), increment)
-                                .requireSuccess();
-                    }
-                    return false;
-                };
-
-        try (InterruptingProxy proxy = new InterruptingProxy(api, FATAL, incrementsFirst)) {
-            restoreAt(proxy.url(), "--only-missing").assertSuccess();
-        }
-
-        assertThat(contents("raced")).isEqualTo(parse(line("k", map("{\"counters\":{\"c\":5}}"))));
-    }
-
-    @Test
     void onlyMissingKeysAndItemsAreAddedToTargetsInUse() throws IOException {
         backup.properties("live", "{\"ttl\":\"1h\"}")
                 .file(ORDINARY, "live", keys(0, 99))

@@ -31,14 +31,14 @@ import org.jspecify.annotations.Nullable;
 public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest<R> {
 
     static MessageTable messages() {
-return MessageTable.of(
-                    row(0x30, Changes.class, Changes::decode),
-                    row(0x31, AwaitChanges.class, AwaitChanges::decode),
-                    row(0x32, Stamps.class, Stamps::decode),
-                    row(0x33, Watch.class, Watch::decode),
-                    row(0xD0, ChangePage.class, ChangePage::decode),
-                    row(0xD1, StampsReply.class, StampsReply::decode));
-}
+        return MessageTable.of(
+                row(0x30, Changes.class, Changes::decode),
+                row(0x31, AwaitChanges.class, AwaitChanges::decode),
+                row(0x32, Stamps.class, Stamps::decode),
+                row(0x33, Watch.class, Watch::decode),
+                row(0xD0, ChangePage.class, ChangePage::decode),
+                row(0xD1, StampsReply.class, StampsReply::decode));
+    }
 
     @Override
     default boolean acceptsAnyEpoch() {

@@ -43,10 +43,10 @@ public record ListPartitions(
     }
 
     public static MessageTable messages() {
-return MessageTable.of(
-                    row(0x0D, ListPartitions.class, ListPartitions::decode),
-                    row(0x8D, Pages.class, Pages::decode));
-}
+        return MessageTable.of(
+                row(0x0D, ListPartitions.class, ListPartitions::decode),
+                row(0x8D, Pages.class, Pages::decode));
+    }
 
     /** A partition, and the key after which to list it. */
     public record Start(PartitionId partition, byte @Nullable [] after) {}

@@ -1,10 +1,13 @@
 package coterie.features.scan;
 
 import static coterie.cluster.message.MessageTable.row;
+
 import coterie.cluster.message.MessageFields;
 import coterie.cluster.message.MessageTable;
+import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.register.RegisterCodec;
+import coterie.features.scan.PartitionPage.Entry;
 import coterie.ring.Epoch;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
@@ -13,33 +16,27 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import java.util.ArrayList;
 import java.util.List;
-import coterie.cluster.message.PeerReply;
-import coterie.features.scan.PartitionPage.Entry;
 
 /**
- * Expands a run of deleted keys that {@link ListPartitions} has returned. It requests the next
- * keys of a bucket in one partition, each deleted one with its ballot. The reply is {@link
- * Listed}, or a rejection if the receiver is incomplete.
+ * Expands a run of deleted keys that {@link ListPartitions} has returned. It requests the next keys
+ * of a bucket in one partition, each deleted one with its ballot. The reply is {@link Listed}, or a
+ * rejection if the receiver is incomplete.
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record ListRegisters(
-        long id,
-        Epoch epoch,
-        String bucket,
-        byte[] prefix,
-        int limit,
-        ListPartitions.Start start)
+        long id, Epoch epoch, String bucket, byte[] prefix, int limit, ListPartitions.Start start)
         implements PeerRequest<ListRegisters.Listed> {
 
     /** The maximum number of keys in a page. */
     public static final int MAX_KEYS = 512;
 
-
     private static final int WITH_AFTER = 1;
 
     public static MessageTable messages() {
-return MessageTable.of(row(0x23, ListRegisters.class, ListRegisters::decode), row(0xB3, Listed.class, Listed::decode));
-}
+        return MessageTable.of(
+                row(0x23, ListRegisters.class, ListRegisters::decode),
+                row(0xB3, Listed.class, Listed::decode));
+    }
 
     @Override
     public PartitionId partition(Partitioner partitioner) {
@@ -129,8 +126,7 @@ return MessageTable.of(row(0x23, ListRegisters.class, ListRegisters::decode), ro
         static Listed decode(long id, Epoch epoch, Input in) throws MalformedException {
             boolean hasMore = (in.u8() & HAS_MORE) != 0;
             int count =
-                    MessageFields.requireAtMost(
-                            MAX_KEYS, in.count(MIN_ENTRY_BYTES), "registers");
+                    MessageFields.requireAtMost(MAX_KEYS, in.count(MIN_ENTRY_BYTES), "registers");
             List<Entry> entries = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 byte[] key = MessageFields.readBytes(in);

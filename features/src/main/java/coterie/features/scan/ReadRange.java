@@ -15,10 +15,10 @@ import coterie.storage.binary.Output;
 public record ReadRange(long id, Epoch epoch, RangeFetch fetch) implements PeerRequest<RangePage> {
 
     public static MessageTable messages() {
-return MessageTable.of(
-                    row(0x0C, ReadRange.class, ReadRange::decode),
-                    row(0x8C, RangePage.class, RangePage::decode));
-}
+        return MessageTable.of(
+                row(0x0C, ReadRange.class, ReadRange::decode),
+                row(0x8C, RangePage.class, RangePage::decode));
+    }
 
     @Override
     public PartitionId partition(Partitioner partitioner) {

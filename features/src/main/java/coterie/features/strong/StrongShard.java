@@ -1,6 +1,5 @@
 package coterie.features.strong;
 
-import coterie.features.scan.ListRegisters;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
@@ -22,6 +21,7 @@ import coterie.cluster.status.Lag;
 import coterie.cluster.status.StrongStatus;
 import coterie.features.scan.ListOperation;
 import coterie.features.scan.ListPartitions;
+import coterie.features.scan.ListRegisters;
 import coterie.features.scan.RangeOperation;
 import coterie.features.scan.ReadRange;
 import coterie.features.strong.register.AcceptorRequest;

@@ -17,10 +17,10 @@ public record ReportRequest(long id, Epoch epoch, String topic)
         implements PeerRequest<ReportRequest.ReportReply> {
 
     public static MessageTable messages() {
-return MessageTable.of(
-                    row(0x0A, ReportRequest.class, ReportRequest::decode),
-                    row(0x8B, ReportReply.class, ReportReply::decode));
-}
+        return MessageTable.of(
+                row(0x0A, ReportRequest.class, ReportRequest::decode),
+                row(0x8B, ReportReply.class, ReportReply::decode));
+    }
 
     @Override
     public PartitionId partition(Partitioner partitioner) {

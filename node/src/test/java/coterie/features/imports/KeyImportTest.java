@@ -296,6 +296,32 @@ class KeyImportTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"PLAIN", "SIBLINGS", "MAP"})
+    void lostKeyIsImportedOnlyIfNoReplicaCanStillHaveIt(Kind kind) {
+        replaceWith(Kind.OTHER_PLAIN);
+        nodes.subList(0, 3).forEach(node -> cluster.corrupt(node, KEY));
+        cluster.isolate(nodes.get(2));
+        List<ImportOutcome> outcomes = start(0, request(kind, true, new Attempt(7, 1)));
+        cluster.advanceMillis(6_000);
+        assertThat(((ImportOutcome.Attempted) outcomes.getFirst()).outcome())
+                .isInstanceOf(Failure.class);
+
+        cluster.reconnect(nodes.get(2));
+        cluster.advanceMillis(20_000);
+        var _ =
+                start(
+                        0,
+                        request(
+                                Kind.NOTHING,
+                                true,
+                                null)); // lets every replica find its corruption
+        cluster.advanceMillis(20_000);
+
+        assertStored(send(0, request(kind, true, new Attempt(8, 1))));
+        assertThat(read()).isEqualTo(kind.text);
+    }
+
     @Test
     void siblingsBeyondTheLimitNeedAWaiver() {
         KeyWrite.Restore values =

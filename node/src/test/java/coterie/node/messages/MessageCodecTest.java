@@ -1,6 +1,5 @@
 package coterie.node.messages;
 
-import coterie.features.scan.ListRegisters;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,6 +15,7 @@ import coterie.cluster.message.PositionReport;
 import coterie.cluster.message.Rumour;
 import coterie.features.feed.FeedPeerRequest;
 import coterie.features.scan.ListPartitions;
+import coterie.features.scan.ListRegisters;
 import coterie.features.scan.RangePage;
 import coterie.features.scan.ReadRange;
 import coterie.node.PeerProtocols;

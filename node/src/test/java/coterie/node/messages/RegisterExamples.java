@@ -1,6 +1,5 @@
 package coterie.node.messages;
 
-import coterie.features.scan.ListRegisters;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.StrongRequest;
@@ -19,6 +18,7 @@ import coterie.cluster.register.RegisterState;
 import coterie.cluster.register.RequestId;
 import coterie.cluster.register.Version;
 import coterie.features.scan.ListPartitions;
+import coterie.features.scan.ListRegisters;
 import coterie.features.scan.PartitionPage;
 import coterie.features.strong.register.AcceptorReply;
 import coterie.features.strong.register.AcceptorRequest;

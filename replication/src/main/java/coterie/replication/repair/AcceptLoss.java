@@ -23,10 +23,10 @@ public record AcceptLoss(long id, Epoch epoch, PartitionId partition, @Nullable 
         implements PeerRequest<AcceptLoss.LossAccepted> {
 
     public static MessageTable messages() {
-return MessageTable.of(
-                    row(0x1E, AcceptLoss.class, AcceptLoss::decode),
-                    row(0x9E, LossAccepted.class, LossAccepted::decode));
-}
+        return MessageTable.of(
+                row(0x1E, AcceptLoss.class, AcceptLoss::decode),
+                row(0x9E, LossAccepted.class, LossAccepted::decode));
+    }
 
     @Override
     public PartitionId partition(Partitioner partitioner) {

@@ -22,10 +22,10 @@ public record IsCopied(long id, Epoch epoch, PartitionId partition, String bucke
         implements PeerRequest<IsCopied.Copied> {
 
     public static MessageTable messages() {
-return MessageTable.of(
-                    row(0x1D, IsCopied.class, IsCopied::decode),
-                    row(0x9D, Copied.class, Copied::decode));
-}
+        return MessageTable.of(
+                row(0x1D, IsCopied.class, IsCopied::decode),
+                row(0x9D, Copied.class, Copied::decode));
+    }
 
     @Override
     public PartitionId partition(Partitioner partitioner) {

@@ -50,52 +50,39 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     PartitionId partition();
 
     static MessageTable messages() {
-return MessageTable.of(
-                    row(0x10, TreeNode.class, TreeNode::decode, 0x19, TreeNode::isSplit),
-                    row(
-                            0x11,
-                            LeafVersions.class,
-                            LeafVersions::decode,
-                            0x1A,
-                            LeafVersions::isSplit),
-                    row(
-                            0x12,
-                            RehashLeaves.class,
-                            RehashLeaves::decode,
-                            0x1B,
-                            RehashLeaves::isSplit),
-                    row(
-                            0x13,
-                            CollectTombstones.class,
-                            CollectTombstones::decode,
-                            0x17,
-                            CollectTombstones::hasContexts),
-                    row(0x14, VerifiedWithAll.class, VerifiedWithAll::decode),
-                    row(0x15, FetchRecords.class, FetchRecords::decode),
-                    row(0x16, FindMissing.class, FindMissing::decode),
-                    row(0x18, FoldTotals.class, FoldTotals::decode),
-                    row(0x1C, Segments.class, Segments::decode),
-                    row(0x90, RepairReply.TreeDigests.class, RepairReply.TreeDigests::decode),
-                    row(0x91, RepairReply.Versions.class, RepairReply.Versions::decode),
-                    row(
-                            0x92,
-                            RepairReply.Rehashed.class,
-                            (id, epoch, _) -> new RepairReply.Rehashed(id, epoch)),
-                    row(
-                            0x93,
-                            RepairReply.Collected.class,
-                            RepairReply.Collected::decode,
-                            0x97,
-                            RepairReply.Collected::hasContexts),
-                    row(0x94, RepairReply.Verified.class, RepairReply.Verified::decode),
-                    row(0x95, RepairReply.Records.class, RepairReply.Records::decode),
-                    row(0x96, RepairReply.Missing.class, RepairReply.Missing::decode),
-                    row(0x98, RepairReply.Totals.class, RepairReply.Totals::decode),
-                    row(
-                            0x99,
-                            RepairReply.SegmentDigests.class,
-                            RepairReply.SegmentDigests::decode));
-}
+        return MessageTable.of(
+                row(0x10, TreeNode.class, TreeNode::decode, 0x19, TreeNode::isSplit),
+                row(0x11, LeafVersions.class, LeafVersions::decode, 0x1A, LeafVersions::isSplit),
+                row(0x12, RehashLeaves.class, RehashLeaves::decode, 0x1B, RehashLeaves::isSplit),
+                row(
+                        0x13,
+                        CollectTombstones.class,
+                        CollectTombstones::decode,
+                        0x17,
+                        CollectTombstones::hasContexts),
+                row(0x14, VerifiedWithAll.class, VerifiedWithAll::decode),
+                row(0x15, FetchRecords.class, FetchRecords::decode),
+                row(0x16, FindMissing.class, FindMissing::decode),
+                row(0x18, FoldTotals.class, FoldTotals::decode),
+                row(0x1C, Segments.class, Segments::decode),
+                row(0x90, RepairReply.TreeDigests.class, RepairReply.TreeDigests::decode),
+                row(0x91, RepairReply.Versions.class, RepairReply.Versions::decode),
+                row(
+                        0x92,
+                        RepairReply.Rehashed.class,
+                        (id, epoch, _) -> new RepairReply.Rehashed(id, epoch)),
+                row(
+                        0x93,
+                        RepairReply.Collected.class,
+                        RepairReply.Collected::decode,
+                        0x97,
+                        RepairReply.Collected::hasContexts),
+                row(0x94, RepairReply.Verified.class, RepairReply.Verified::decode),
+                row(0x95, RepairReply.Records.class, RepairReply.Records::decode),
+                row(0x96, RepairReply.Missing.class, RepairReply.Missing::decode),
+                row(0x98, RepairReply.Totals.class, RepairReply.Totals::decode),
+                row(0x99, RepairReply.SegmentDigests.class, RepairReply.SegmentDigests::decode));
+    }
 
     @Override
     default PartitionId partition(Partitioner partitioner) {

@@ -54,10 +54,10 @@ public record ReplicaRead(
     private static final int WITH_OTHERS = 32;
 
     public static MessageTable messages() {
-return MessageTable.of(
-                    row(0x01, ReplicaRead.class, ReplicaRead::decode),
-                    row(0x81, ReadReply.class, ReadReply::decode));
-}
+        return MessageTable.of(
+                row(0x01, ReplicaRead.class, ReplicaRead::decode),
+                row(0x81, ReadReply.class, ReadReply::decode));
+    }
 
     public record OtherKey(Key key, @Nullable VersionDigest knownDigest) {}
 

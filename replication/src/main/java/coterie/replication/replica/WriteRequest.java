@@ -42,16 +42,16 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
     Key key();
 
     static MessageTable messages() {
-return MessageTable.of(
-                    row(0x02, Replicate.class, Replicate::decode),
-                    row(0x03, ForwardWrite.class, ForwardWrite::decode),
-                    row(0x06, DeliverHint.class, DeliverHint::decode),
-                    row(0x0B, ReplicateDelta.class, ReplicateDelta::decode),
-                    row(0x0E, ReplicateGroup.class, ReplicateGroup::decode),
-                    row(0x0F, ReplicatePatch.class, ReplicatePatch::decode),
-                    row(0x83, ForwardReply.class, ForwardReply::decode),
-                    row(0x87, HintDelivered.class, HintDelivered::decode));
-}
+        return MessageTable.of(
+                row(0x02, Replicate.class, Replicate::decode),
+                row(0x03, ForwardWrite.class, ForwardWrite::decode),
+                row(0x06, DeliverHint.class, DeliverHint::decode),
+                row(0x0B, ReplicateDelta.class, ReplicateDelta::decode),
+                row(0x0E, ReplicateGroup.class, ReplicateGroup::decode),
+                row(0x0F, ReplicatePatch.class, ReplicatePatch::decode),
+                row(0x83, ForwardReply.class, ForwardReply::decode),
+                row(0x87, HintDelivered.class, HintDelivered::decode));
+    }
 
     @Override
     default PartitionId partition(Partitioner partitioner) {

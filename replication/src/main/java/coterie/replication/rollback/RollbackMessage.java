@@ -14,16 +14,10 @@ import coterie.storage.binary.Output;
 public sealed interface RollbackMessage extends NodeMessage {
 
     static MessageTable messages() {
-return MessageTable.of(
-                    row(
-                            0xA3,
-                            WitnessRequest.class,
-                            (_, epoch, in) -> WitnessRequest.decode(epoch, in)),
-                    row(
-                            0xA4,
-                            WitnessReply.class,
-                            (_, epoch, in) -> WitnessReply.decode(epoch, in)));
-}
+        return MessageTable.of(
+                row(0xA3, WitnessRequest.class, (_, epoch, in) -> WitnessRequest.decode(epoch, in)),
+                row(0xA4, WitnessReply.class, (_, epoch, in) -> WitnessReply.decode(epoch, in)));
+    }
 
     /**
      * What a member knows of purges. Both fields are in purge time, which the members share.

@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.features.scan.ListRegisters;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.QuorumReceipt;
@@ -18,6 +17,7 @@ import coterie.cluster.message.PositionReport;
 import coterie.cluster.message.RingReport;
 import coterie.features.feed.FeedPeerRequest;
 import coterie.features.scan.ListPartitions;
+import coterie.features.scan.ListRegisters;
 import coterie.features.scan.RangePage;
 import coterie.features.scan.ReadRange;
 import coterie.features.strong.register.RegisterReply;

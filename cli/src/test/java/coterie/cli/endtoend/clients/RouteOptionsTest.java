@@ -288,7 +288,7 @@ class RouteOptionsTest {
     private static Supplier<Boolean> contextActs(RouteSample sample) {
         PlacedKey placed = newKey(sample);
         LawKey key = placed.key();
-        if (sample.route().matches("(GET|HEAD|PATCH) .*")) {
+        if (sample.route().matches("(GET|HEAD|PATCH) .*|.*/kv-import/.*")) {
             return () -> {
                 Message write = Message.of("PUT", key.path(), "1").with("Coterie-Quorum", "sloppy");
                 String context =

@@ -30,31 +30,29 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface RegisterRequest<R extends RegisterReply> extends PeerRequest<R> {
 
-    /**
-     * The maximum number of registers per {@link Fetch} or {@link Compare}.
-     */
+    /** The maximum number of registers per {@link Fetch} or {@link Compare}. */
     int MAX_REGISTERS = 512;
 
     /** A page ends at this many bytes of values, but always includes its first register. */
     int MAX_PAGE_BYTES = 512 << 10;
 
     static MessageTable messages() {
-return MessageTable.of(
-                    row(0x20, AcceptorCall.class, AcceptorCall::decode),
-                    row(0x21, Propose.class, Propose::decode),
-                    row(0x22, Fetch.class, Fetch::decode),
-                    row(0x24, Compare.class, Compare::decode),
-                    row(0x25, TreeNode.class, TreeNode::decode),
-                    row(0x26, Segments.class, Segments::decode),
-                    row(
-                            0xB0,
-                            RegisterReply.AcceptorResponse.class,
-                            RegisterReply.AcceptorResponse::decode),
-                    row(0xB1, RegisterReply.ProposeReply.class, RegisterReply.ProposeReply::decode),
-                    row(0xB2, RegisterReply.Registers.class, RegisterReply.Registers::decode),
-                    row(0xB4, RegisterReply.StaleKeys.class, RegisterReply.StaleKeys::decode),
-                    row(0xB5, RegisterReply.Digests.class, RegisterReply.Digests::decode));
-}
+        return MessageTable.of(
+                row(0x20, AcceptorCall.class, AcceptorCall::decode),
+                row(0x21, Propose.class, Propose::decode),
+                row(0x22, Fetch.class, Fetch::decode),
+                row(0x24, Compare.class, Compare::decode),
+                row(0x25, TreeNode.class, TreeNode::decode),
+                row(0x26, Segments.class, Segments::decode),
+                row(
+                        0xB0,
+                        RegisterReply.AcceptorResponse.class,
+                        RegisterReply.AcceptorResponse::decode),
+                row(0xB1, RegisterReply.ProposeReply.class, RegisterReply.ProposeReply::decode),
+                row(0xB2, RegisterReply.Registers.class, RegisterReply.Registers::decode),
+                row(0xB4, RegisterReply.StaleKeys.class, RegisterReply.StaleKeys::decode),
+                row(0xB5, RegisterReply.Digests.class, RegisterReply.Digests::decode));
+    }
 
     /** The request's handler compares the epochs itself. */
     @Override

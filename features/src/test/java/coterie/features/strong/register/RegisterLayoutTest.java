@@ -1,6 +1,5 @@
 package coterie.features.strong.register;
 
-import coterie.features.scan.ListRegisters;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,6 +20,7 @@ import coterie.cluster.register.RegisterState;
 import coterie.cluster.register.RequestId;
 import coterie.cluster.register.Version;
 import coterie.features.scan.ListPartitions.Start;
+import coterie.features.scan.ListRegisters;
 import coterie.features.scan.PartitionPage;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -42,7 +42,8 @@ import org.junit.jupiter.api.Test;
  */
 class RegisterLayoutTest {
 
-    private static final MessageCodec CODEC = new MessageCodec(RegisterRequest.messages(), ListRegisters.messages());
+    private static final MessageCodec CODEC =
+            new MessageCodec(RegisterRequest.messages(), ListRegisters.messages());
 
     private static final Epoch EPOCH = new Epoch(5);
     private static final String HEADER = "0000000000000102" + "0000000000000005";
