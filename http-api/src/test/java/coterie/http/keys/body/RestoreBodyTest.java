@@ -39,8 +39,7 @@ class RestoreBodyTest {
     }
 
     private static KeyWrite.Restore parse(Map<String, Object> value) {
-        return (KeyWrite.Restore)
-                RestoreBody.parse(Json.bytes(List.of(value)), 1, Expiry::expiresAtMillis);
+        return RestoreBody.parse(Json.bytes(List.of(value)), 1, Expiry::expiresAtMillis);
     }
 
     private static Siblings restoreAt(int replica, String map) {
