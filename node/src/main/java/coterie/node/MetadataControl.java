@@ -54,7 +54,7 @@ sealed interface MetadataControl extends ClusterChanges {
                             group,
                             shards.first().context().environment(),
                             settings));
-            shards.first().reporting().setCheckHandler(new BucketChecks(shards, log));
+            shards.first().reporting().setCheckHandler(new MemberChecks(shards, log));
         }
 
         @Override

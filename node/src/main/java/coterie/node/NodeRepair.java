@@ -51,13 +51,7 @@ public final class NodeRepair {
                         ? null
                         : new QuorumChangeDriver(shards.first().context(), metadataLog);
         ShardContext first = shards.first().context();
-        this.hintDrain =
-                metadataLog == null
-                        ? null
-                        : new HintDrain(
-                                first,
-                                metadataLog,
-                                new BucketChecks.ForHintDrain(first, metadataLog));
+        this.hintDrain = metadataLog == null ? null : new HintDrain(first, metadataLog);
         this.timer =
                 new AntiEntropyTimer(
                         shards.first().context(),

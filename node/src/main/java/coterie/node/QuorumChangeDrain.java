@@ -1,9 +1,13 @@
 package coterie.node;
 
+import static coterie.node.barrier.MemberBarrier.TIMEOUT_NANOS;
+
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.shard.ShardContext;
 import coterie.consensus.LogSlot;
+import coterie.node.barrier.MemberBarrier;
+import coterie.node.barrier.MemberCheck;
 import coterie.replication.repair.ReplicaCountRaiser.Goal;
 import java.util.Map;
 import java.util.Set;
@@ -19,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class QuorumChangeDrain {
 
-    private static final long TIMEOUT_NANOS = 3_000_000_000L;
     private static final long POLL_NANOS = 500_000_000L;
 
     private final Shards shards;
@@ -63,19 +66,21 @@ final class QuorumChangeDrain {
     }
 
     private void awaitRequests(LogSlot nextSlot) {
-        BucketChange.checkMembers(
-                shard,
-                BucketChecks.DRAINED + nextSlot,
-                TIMEOUT_NANOS,
-                haveCompleted -> {
-                    if (haveCompleted) {
-                        awaitHints(shard.environment().nanos());
-                    } else if (draining.isEmpty()) {
+        Runnable retry =
+                () -> {
+                    if (draining.isEmpty()) {
                         startAgain();
                     } else {
                         shard.environment().schedule(TIMEOUT_NANOS, () -> awaitRequests(nextSlot));
                     }
-                });
+                };
+        new MemberBarrier(
+                        shard,
+                        new MemberCheck.Drained(nextSlot.number()),
+                        TIMEOUT_NANOS,
+                        () -> awaitHints(shard.environment().nanos()),
+                        retry)
+                .askAll(shard.rings().metadata());
     }
 
     private void awaitHints(long completedAtNanos) {

@@ -155,7 +155,7 @@ class FieldsBetweenNodesTest {
     void shardConfirmsACopyOnlyForItsOwnCheckAndEpoch(
             long checkId, int laterEpochs, boolean isCopied) {
         configure(4, 2, true);
-        cluster.applyMetadata(new Command.BeginEmptinessCheck("b", 7));
+        cluster.applyMetadata(new Command.BeginQuorumCheck("b", 7));
         cluster.advanceMillis(30_000);
         Epoch epoch = new Epoch(cluster.membership().epoch().value() + laterEpochs);
         var query =

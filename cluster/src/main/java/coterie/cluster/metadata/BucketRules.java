@@ -22,8 +22,8 @@ record BucketRules(ClusterMetadata state) {
             case Command.SetBucket set -> set(set);
             case Command.PatchBucket patch -> patch(patch);
             case Command.RemoveBucket remove -> accepted(remove(remove));
-            case Command.BeginEmptinessCheck check -> accepted(beginCheck(check));
-            case Command.ClearEarlierN clear -> accepted(clearEarlierN(clear));
+            case Command.BeginQuorumCheck check -> accepted(beginCheck(check));
+            case Command.EndQuorumChange clear -> accepted(clearEarlierN(clear));
         };
     }
 
@@ -96,14 +96,14 @@ record BucketRules(ClusterMetadata state) {
     }
 
     /** Concurrent proofs share the first id instead of cancelling each other. */
-    private ClusterMetadata beginCheck(Command.BeginEmptinessCheck check) {
+    private ClusterMetadata beginCheck(Command.BeginQuorumCheck check) {
         QuorumChange change = state.bucket(check.bucket()).quorumChange();
         return change.checkId() != 0
                 ? state
                 : withQuorumChange(check.bucket(), change.withCheck(check.id()));
     }
 
-    private ClusterMetadata clearEarlierN(Command.ClearEarlierN clear) {
+    private ClusterMetadata clearEarlierN(Command.EndQuorumChange clear) {
         return state.bucket(clear.bucket()).quorumChange().checkId() == clear.checkId()
                         && state.isAt(clear.at())
                         && state.membership().pendingChange() == null

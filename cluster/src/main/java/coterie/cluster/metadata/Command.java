@@ -202,13 +202,13 @@ public sealed interface Command {
      *
      * @param id random, and not 0
      */
-    record BeginEmptinessCheck(String bucket, long id) implements OnBucket {}
+    record BeginQuorumCheck(String bucket, long id) implements OnBucket {}
 
     /**
      * Ends a bucket's change of n or w. It does nothing if those or the ring have changed since the
      * proof began, because the proof may then have missed keys.
      */
-    record ClearEarlierN(String bucket, long checkId, Epoch at) implements OnBucket {}
+    record EndQuorumChange(String bucket, long checkId, Epoch at) implements OnBucket {}
 
     /**
      * Records that a member has dropped the data that it no longer replicates after a ring change.

@@ -275,9 +275,9 @@ public final class MetadataCodec {
             case PATCH_BUCKET ->
                     new Command.PatchBucket(readNames(in), readExtendedSetBucket(in, true));
             case BEGIN_EMPTINESS_CHECK ->
-                    new Command.BeginEmptinessCheck(readBucketName(in), in.u64());
+                    new Command.BeginQuorumCheck(readBucketName(in), in.u64());
             case CLEAR_EARLIER_N ->
-                    new Command.ClearEarlierN(
+                    new Command.EndQuorumChange(
                             readBucketName(in), in.u64(), MembershipCodec.readEpoch(in));
             case DROPPED ->
                     new Command.Dropped(new NodeId(in.text()), MembershipCodec.readEpoch(in));
@@ -377,12 +377,12 @@ public final class MetadataCodec {
                 out.u8(patch.names().stream().mapToInt(name -> 1 << name.ordinal()).sum());
                 putFields(out, patch.values(), true, true);
             }
-            case Command.BeginEmptinessCheck check -> {
+            case Command.BeginQuorumCheck check -> {
                 out.u8(BEGIN_EMPTINESS_CHECK);
                 out.text(check.bucket());
                 out.u64(check.id());
             }
-            case Command.ClearEarlierN clear -> {
+            case Command.EndQuorumChange clear -> {
                 out.u8(CLEAR_EARLIER_N);
                 out.text(clear.bucket());
                 out.u64(clear.checkId());

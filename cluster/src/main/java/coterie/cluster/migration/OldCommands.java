@@ -75,7 +75,7 @@ final class OldCommands {
                             set,
                             new Command.PatchBucket(names, withoutUnknownTime(state, set)));
             case Command.RemoveBucket remove -> accepted(removeBucket(state, remove));
-            case Command.BeginEmptinessCheck check -> accepted(replaceCheck(state, check));
+            case Command.BeginQuorumCheck check -> accepted(replaceCheck(state, check));
             case Command.AcceptLoss _ when !state.supports(V0_5) -> acceptLoss(state, command);
             default -> state.apply(command);
         };
@@ -126,7 +126,7 @@ final class OldCommands {
 
     /** A new proof cancelled the one in progress. */
     private static ClusterMetadata replaceCheck(
-            ClusterMetadata state, Command.BeginEmptinessCheck check) {
+            ClusterMetadata state, Command.BeginQuorumCheck check) {
         BucketProperties bucket = state.buckets().get(check.bucket());
         return bucket == null
                 ? state

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 /** Patches of bucket properties, and the conditions for clearing an earlier n. */
 class BucketCommandsTest {
 
-    private static final Command BEGIN = new Command.BeginEmptinessCheck("b", 7);
-    private static final Command CLEAR = new Command.ClearEarlierN("b", 7, Epoch.FIRST);
+    private static final Command BEGIN = new Command.BeginQuorumCheck("b", 7);
+    private static final Command CLEAR = new Command.EndQuorumChange("b", 7, Epoch.FIRST);
 
     /** Passes every command and state through the codec. */
     private static BucketProperties after(Command... commands) throws MalformedException {
@@ -134,7 +134,7 @@ class BucketCommandsTest {
 
     @Test
     void concurrentProofsShareTheFirstId() throws MalformedException {
-        Command other = new Command.BeginEmptinessCheck("b", 9);
+        Command other = new Command.BeginQuorumCheck("b", 9);
 
         assertThat(after(setN(5), BEGIN, other, CLEAR).earlierN().values()).isEmpty();
     }

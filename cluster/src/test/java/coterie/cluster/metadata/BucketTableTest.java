@@ -52,11 +52,11 @@ class BucketTableTest {
     @Test
     void eachStepOfABucketsLifeNamesOnlyThatBucket() {
         apply(new Command.SetBucket("b", SINGLE_COPY, false), "b");
-        apply(new Command.BeginEmptinessCheck("b", 7), "b");
-        apply(new Command.ClearEarlierN("b", 7, Epoch.FIRST));
+        apply(new Command.BeginQuorumCheck("b", 7), "b");
+        apply(new Command.EndQuorumChange("b", 7, Epoch.FIRST));
         apply(new Command.RemoveBucket("b", false), "b");
-        apply(new Command.BeginEmptinessCheck("b", 9), "b");
-        apply(new Command.ClearEarlierN("b", 9, Epoch.FIRST));
+        apply(new Command.BeginQuorumCheck("b", 9), "b");
+        apply(new Command.EndQuorumChange("b", 9, Epoch.FIRST));
 
         assertThat(state.buckets().containsKey("b")).isFalse();
     }

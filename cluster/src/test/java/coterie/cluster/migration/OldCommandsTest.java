@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Test;
 
 /** A log that an old release wrote must replay to the metadata that this release had. */
 class OldCommandsTest {
-    private static final Command BEGIN = new Command.BeginEmptinessCheck("b", 7);
-    private static final Command CLEAR = new Command.ClearEarlierN("b", 7, Epoch.FIRST);
+    private static final Command BEGIN = new Command.BeginQuorumCheck("b", 7);
+    private static final Command CLEAR = new Command.EndQuorumChange("b", 7, Epoch.FIRST);
 
     private static ClusterMetadata at(ClusterVersion version) {
         return after(bootstrapped(3, 8), new Command.SetStrongCopies(3)).upgradedTo(version);
@@ -93,7 +93,7 @@ class OldCommandsTest {
 
     @Test
     void concurrentProofsShareTheFirstIdFromVersion07() {
-        Command other = new Command.BeginEmptinessCheck("b", 9);
+        Command other = new Command.BeginQuorumCheck("b", 9);
         Command upgrade = new Command.Upgrade(V0_7, Epoch.FIRST);
 
         assertThat(bucketAfter(V0_6, setN(5), BEGIN, other, CLEAR).earlierN().values())

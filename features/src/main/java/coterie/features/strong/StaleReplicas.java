@@ -1,6 +1,7 @@
 package coterie.features.strong;
 
 import coterie.cluster.environment.Backoff;
+import coterie.cluster.environment.RepeatingTask;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.shard.PeerCall;
@@ -33,7 +34,7 @@ final class StaleReplicas {
     private final ShardContext shard;
     private final Consumer<PartitionId> sweeper;
     private final Map<PartitionId, Backlog> backlogs = new TreeMap<>();
-    private boolean isPolling;
+    private final RepeatingTask polls;
 
     private final class Backlog {
         final Map<NodeId, Long> sinceNanos = new TreeMap<>();
@@ -63,6 +64,9 @@ final class StaleReplicas {
 
     StaleReplicas(ShardContext shard, Consumer<PartitionId> sweeper) {
         this.shard = shard;
+        this.polls =
+                new RepeatingTask(
+                        shard.environment(), POLL_NANOS, () -> !backlogs.isEmpty(), this::poll);
         this.sweeper = sweeper;
     }
 
@@ -125,7 +129,7 @@ final class StaleReplicas {
         backlog.sinceNanos.merge(
                 replica, sinceNanos, (old, added) -> added - old < 0 ? added : old);
         backlog.beingChecked.remove(replica);
-        schedulePoll();
+        polls.wake();
         return backlog;
     }
 
@@ -171,20 +175,11 @@ final class StaleReplicas {
         }
     }
 
-    private void schedulePoll() {
-        if (!isPolling && !backlogs.isEmpty()) {
-            isPolling = true;
-            shard.environment()
-                    .schedule(
-                            POLL_NANOS,
-                            () -> {
-                                isPolling = false;
-                                if (StrongPlacement.isRingSettled(shard)) {
-                                    new TreeMap<>(backlogs).forEach(this::poll);
-                                }
-                                schedulePoll();
-                            });
+    private void poll(Runnable onDone) {
+        if (StrongPlacement.isRingSettled(shard)) {
+            new TreeMap<>(backlogs).forEach(this::poll);
         }
+        onDone.run();
     }
 
     private void poll(PartitionId partition, Backlog backlog) {

@@ -1,10 +1,14 @@
 package coterie.node.migration;
 
+import static coterie.node.barrier.MemberBarrier.TIMEOUT_NANOS;
+
+import coterie.cluster.environment.RepeatingTask;
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.shard.ShardContext;
-import java.util.function.Consumer;
+import coterie.node.barrier.MemberBarrier;
+import coterie.node.barrier.MemberCheck;
 
 /**
  * Lets the leader complete a migration by making buckets strict. Runs on the first shard's mailbox.
@@ -20,63 +24,47 @@ import java.util.function.Consumer;
  */
 public final class HintDrain {
 
-    /** Each check tells its listener whether all members have confirmed it. */
-    public interface MemberChecks {
-        void checkRequestsCompleted(Consumer<Boolean> listener);
-
-        void checkWritesDelivered(Consumer<Boolean> listener);
-    }
-
-    private static final long TIMEOUT_NANOS = 3_000_000_000L;
     private static final long POLL_NANOS = 250_000_000L;
 
     private final ShardContext shard;
     private final MetadataLog log;
-    private final MemberChecks checks;
-    private boolean isBusy;
+    private final RepeatingTask turns;
 
-    public HintDrain(ShardContext shard, MetadataLog log, MemberChecks checks) {
+    public HintDrain(ShardContext shard, MetadataLog log) {
         this.shard = shard;
         this.log = log;
-        this.checks = checks;
+        this.turns =
+                new RepeatingTask(
+                        shard.environment(),
+                        POLL_NANOS,
+                        () -> shard.rings().metadata().isDrainingHints(),
+                        this::takeTurn);
     }
 
     public void onMetadataChanged() {
-        if (!isBusy) {
-            beginTurn();
-        }
+        turns.wake();
     }
 
-    private void beginTurn() {
+    private void takeTurn(Runnable onDone) {
         ClusterMetadata metadata = shard.rings().metadata();
-        isBusy = metadata.isDrainingHints();
-        if (!isBusy) {
-            return;
-        }
         // During a ring change, a delivered hint may be only on a replica that is about to be
         // replaced.
-        if (!shard.self().equals(log.view().leader())
+        if (!metadata.isDrainingHints()
+                || !shard.self().equals(log.view().leader())
                 || metadata.membership().pendingChange() != null) {
-            retryLater();
+            onDone.run();
             return;
         }
         Command drained = new Command.HintsDrained(shard.epoch());
-        Runnable propose = () -> log.propose(drained, TIMEOUT_NANOS, _ -> retryLater());
-        checks.checkRequestsCompleted(
-                onceConfirmed(() -> checks.checkWritesDelivered(onceConfirmed(propose))));
+        Runnable propose = () -> log.propose(drained, TIMEOUT_NANOS, _ -> onDone.run());
+        askAll(
+                new MemberCheck.Drained(log.nextSlot().number()),
+                () -> askAll(new MemberCheck.Delivered(), propose, onDone),
+                onDone);
     }
 
-    private Consumer<Boolean> onceConfirmed(Runnable next) {
-        return isConfirmed -> {
-            if (isConfirmed) {
-                next.run();
-            } else {
-                retryLater();
-            }
-        };
-    }
-
-    private void retryLater() {
-        shard.environment().schedule(POLL_NANOS, this::beginTurn);
+    private void askAll(MemberCheck check, Runnable onConfirmed, Runnable otherwise) {
+        new MemberBarrier(shard, check, TIMEOUT_NANOS, onConfirmed, otherwise)
+                .askAll(shard.rings().metadata());
     }
 }

@@ -1,5 +1,6 @@
 package coterie.replication.repair;
 
+import coterie.cluster.environment.RepeatingTask;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.shard.ShardContext;
 import coterie.ring.Epoch;
@@ -26,11 +27,14 @@ public final class MissedChangeRepair {
     private final List<PartitionId> partitions;
     private @Nullable Epoch epoch;
     private long sinceNanos;
-    private boolean isPolling;
+    private final RepeatingTask polls;
 
     public MissedChangeRepair(
             ShardContext shard, AntiEntropy antiEntropy, List<PartitionId> partitions) {
         this.shard = shard;
+        this.polls =
+                new RepeatingTask(
+                        shard.environment(), POLL_NANOS, () -> !due().isEmpty(), this::poll);
         this.antiEntropy = antiEntropy;
         this.partitions = partitions;
     }
@@ -42,10 +46,7 @@ public final class MissedChangeRepair {
         if (!shard.placement().isRebalanceComplete()) {
             epoch = null;
         }
-        if (!isPolling && !due().isEmpty()) {
-            isPolling = true;
-            shard.environment().schedule(POLL_NANOS, this::poll);
-        }
+        polls.wake();
     }
 
     /**
@@ -63,8 +64,7 @@ public final class MissedChangeRepair {
         return Collections.unmodifiableSet(due);
     }
 
-    private void poll() {
-        isPolling = false;
+    private void poll(Runnable onDone) {
         if (!shard.epoch().equals(epoch) || !shard.isRollbackCheckDone()) {
             epoch = shard.epoch();
             sinceNanos = shard.environment().nanos();
@@ -73,13 +73,13 @@ public final class MissedChangeRepair {
         compared.removeIf(partition -> !antiEntropy.isVerifiedWithAllSince(partition, sinceNanos));
         if (compared.isEmpty()) {
             reconcile();
+            onDone.run();
             return;
         }
         shard.commit(
                 new Command.CaughtUp(shard.self(), compared, shard.epoch()),
                 COMMIT_TIMEOUT_NANOS,
                 _ -> {});
-        isPolling = true;
-        shard.environment().schedule(COMMIT_TIMEOUT_NANOS, this::poll);
+        shard.environment().schedule(COMMIT_TIMEOUT_NANOS - POLL_NANOS, onDone);
     }
 }

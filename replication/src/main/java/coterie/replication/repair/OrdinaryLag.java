@@ -1,5 +1,6 @@
 package coterie.replication.repair;
 
+import coterie.cluster.environment.RepeatingTask;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Lag;
 import coterie.replication.replica.WriteRequest;
@@ -35,10 +36,16 @@ public final class OrdinaryLag {
     /** For each partition, the time after which a comparison must begin in order to end its lag. */
     private final Map<PartitionId, Long> requiredAtNanos = new TreeMap<>();
 
-    private boolean isPolling;
+    private final RepeatingTask polls;
 
     public OrdinaryLag(ShardContext shard, AntiEntropy antiEntropy) {
         this.shard = shard;
+        this.polls =
+                new RepeatingTask(
+                        shard.environment(),
+                        POLL_NANOS,
+                        () -> !uncomparedSinceNanos.isEmpty(),
+                        this::poll);
         this.antiEntropy = antiEntropy;
     }
 
@@ -70,7 +77,7 @@ public final class OrdinaryLag {
                     pair.partition(),
                     nowNanos + delayNanos,
                     (old, added) -> added - old > 0 ? added : old);
-            schedulePoll();
+            polls.wake();
         }
     }
 
@@ -88,15 +95,7 @@ public final class OrdinaryLag {
         }
     }
 
-    private void schedulePoll() {
-        if (!isPolling && !uncomparedSinceNanos.isEmpty()) {
-            isPolling = true;
-            shard.environment().schedule(POLL_NANOS, this::poll);
-        }
-    }
-
-    private void poll() {
-        isPolling = false;
+    private void poll(Runnable onDone) {
         removeComparedPairs();
         // Hints go first, because a comparison would send the same records at a higher cost.
         Set<NodeId> hintTargets = new TreeSet<>();
@@ -105,7 +104,7 @@ public final class OrdinaryLag {
                 uncomparedSinceNanos.keySet().stream()
                         .filter(pair -> !hintTargets.contains(pair.peer()))
                         .toList());
-        schedulePoll();
+        onDone.run();
     }
 
     private void removeComparedPairs() {

@@ -1,11 +1,16 @@
 package coterie.node;
 
+import static coterie.node.barrier.MemberCheck.Verdict.NO;
+import static coterie.node.barrier.MemberCheck.Verdict.RETRY;
+import static coterie.node.barrier.MemberCheck.Verdict.YES;
+
 import coterie.cluster.api.ReportService.Report;
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.shard.ShardContext;
-import coterie.node.migration.HintDrain;
+import coterie.node.barrier.MemberBarrier;
+import coterie.node.barrier.MemberCheck;
+import coterie.node.barrier.MemberCheck.Verdict;
 import coterie.node.report.MemberReportService;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.StorageEngine;
@@ -15,51 +20,9 @@ import coterie.storage.scan.RangeScan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/**
- * Serves a member's checks for a {@link BucketChange} or a {@link HintDrain}. They travel as topics
- * of reports.
- */
-final class BucketChecks implements MemberReportService.CheckHandler {
-
-    /** With a slot: every shard uses the metadata of all earlier slots. */
-    static final String APPLIED = "applied:";
-
-    /** Like {@link #APPLIED}, and all requests that used older metadata have completed. */
-    static final String DRAINED = "drained:";
-
-    /**
-     * With a bucket: the node has no record of its ordinary keys, not even a tombstone, and no
-     * hints.
-     */
-    static final String EMPTY = "empty:";
-
-    /** The node has no hints, and knows of no replica that may lack an ordinary write. */
-    static final String DELIVERED = "delivered";
-
-    static final String YES = "yes";
-    static final String NO = "no";
-    static final String RETRY = "retry";
-
-    private static final Pattern SLOT_CHECK =
-            Pattern.compile("(" + APPLIED + "|" + DRAINED + ")([0-9]{1,18})");
-
-    /** Sends the checks of a {@link HintDrain} to all members. */
-    record ForHintDrain(ShardContext shard, MetadataLog log) implements HintDrain.MemberChecks {
-        private static final long TIMEOUT_NANOS = 3_000_000_000L;
-
-        @Override
-        public void checkRequestsCompleted(Consumer<Boolean> listener) {
-            BucketChange.checkMembers(shard, DRAINED + log.nextSlot(), TIMEOUT_NANOS, listener);
-        }
-
-        @Override
-        public void checkWritesDelivered(Consumer<Boolean> listener) {
-            BucketChange.checkMembers(shard, DELIVERED, TIMEOUT_NANOS, listener);
-        }
-    }
+/** Answers the checks that another member's {@link MemberBarrier} sends to this node as a whole. */
+final class MemberChecks implements MemberReportService.CheckHandler {
 
     private final Shards shards;
     private final MetadataLog log;
@@ -70,47 +33,57 @@ final class BucketChecks implements MemberReportService.CheckHandler {
     private boolean isDraining;
     private boolean hasRequiredComparisons;
 
-    BucketChecks(Shards shards, MetadataLog log) {
+    MemberChecks(Shards shards, MetadataLog log) {
         this.shards = shards;
         this.log = log;
     }
 
     @Override
     public boolean tryServe(NodeId from, String topic, Consumer<Report> listener) {
-        Consumer<String> reply = text -> listener.accept(Report.of(text));
-        if (topic.startsWith(EMPTY) && Key.isClientBucket(topic.substring(EMPTY.length()))) {
-            checkEmpty(topic.substring(EMPTY.length()), 0, reply);
-            return true;
+        Consumer<Verdict> reply = verdict -> listener.accept(Report.of(verdict.text()));
+        MemberCheck.OfNode check = MemberCheck.OfNode.parse(topic);
+        switch (check) {
+            case null -> {}
+            case MemberCheck.Empty(String bucket) -> checkEmpty(bucket, 0, reply);
+            case MemberCheck.Delivered _ -> checkDelivered(reply);
+            case MemberCheck.Applied(long slot) ->
+                    onceLearned(
+                            from,
+                            slot,
+                            reply,
+                            () ->
+                                    log.onceDurable(
+                                            () -> visitShards(0, false, () -> reply.accept(YES))));
+            case MemberCheck.Drained(long slot) ->
+                    onceLearned(from, slot, reply, () -> checkDrained(slot, reply));
         }
-        if (topic.equals(DELIVERED)) {
-            checkDelivered(reply);
-            return true;
-        }
-        Matcher check = SLOT_CHECK.matcher(topic);
-        if (!check.matches()) {
-            return false;
-        }
-        long slot = Long.parseLong(check.group(2));
+        return check != null;
+    }
+
+    private void onceLearned(NodeId from, long slot, Consumer<Verdict> reply, Runnable next) {
         if (log.nextSlot().number() < slot || !log.hasCapacity()) {
             log.catchUp(from);
             reply.accept(RETRY);
-        } else if (topic.startsWith(APPLIED)) {
-            log.onceDurable(() -> visitShards(0, false, () -> reply.accept(YES)));
-        } else if (slot <= drainedSlot) {
+        } else {
+            next.run();
+        }
+    }
+
+    private void checkDrained(long slot, Consumer<Verdict> reply) {
+        if (slot <= drainedSlot) {
             reply.accept(YES);
         } else if (isDraining) {
             reply.accept(RETRY);
         } else {
             drain(() -> reply.accept(YES));
         }
-        return true;
     }
 
     /**
      * A sloppy write does not wait for the other regions, and gets a hint for them only when it
      * times out. Comparing the regions once also covers the writes that are still in flight.
      */
-    private void checkDelivered(Consumer<String> reply) {
+    private void checkDelivered(Consumer<Verdict> reply) {
         if (!hasRequiredComparisons) {
             hasRequiredComparisons = true;
             shards.postToAll(
@@ -147,7 +120,7 @@ final class BucketChecks implements MemberReportService.CheckHandler {
         shard.post(drains ? () -> shard.context().requestLimiter().onceDrained(next) : next);
     }
 
-    private void checkEmpty(String bucket, int partition, Consumer<String> reply) {
+    private void checkEmpty(String bucket, int partition, Consumer<Verdict> reply) {
         if (partition == shards.partitionCount()) {
             reply.accept(YES);
             return;
