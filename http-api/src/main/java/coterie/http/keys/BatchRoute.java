@@ -239,7 +239,8 @@ public record BatchRoute(
                         || options.write().keepsExpiry()) {
                     throw entry.fields()
                             .invalid(
-                                    "has a mode, which only a put or a delete takes, without overwrite or a ttl of keep");
+                                    "has a mode, which only a put or a delete takes,"
+                                            + " without overwrite or a ttl of keep");
                 }
                 run.addImport(
                         key,

@@ -60,7 +60,8 @@ record OrdinaryImport(ImportedLine line, ImportTarget target, Map<String, String
         }
         if (response.status() == 404) {
             throw new UsageException(
-                    "the node has no route for imports, which needs version 0.11; use an upgraded node, or the command of its version");
+                    "the node has no route for imports, which needs version 0.11;"
+                            + " use an upgraded node, or the command of its version");
         }
         target.warnIfPartial(response.requireSuccess().isPartial());
         String context = response.context();
