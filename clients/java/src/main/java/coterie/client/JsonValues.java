@@ -30,8 +30,10 @@ import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.deser.jdk.NumberDeserializers;
 import tools.jackson.databind.introspect.AccessorNamingStrategy;
+import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.introspect.DefaultAccessorNamingStrategy;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.ToStringSerializer;
@@ -99,12 +101,52 @@ final class JsonValues {
         }
     }
 
+    /**
+     * Jackson 3 does not see the annotations of Jackson 2's databind. It would silently read and
+     * write other JSON than the class has stored so far.
+     */
+    private static final class OldAnnotationCheck extends JacksonAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+        private static final String OLD_PACKAGE = "com.fasterxml.jackson.databind.annotation.";
+        private static final String NEW_PACKAGE = "tools.jackson.databind.annotation.";
+
+        @Override
+        public @Nullable Object findSerializer(MapperConfig<?> config, Annotated element) {
+            return super.findSerializer(config, checked(element));
+        }
+
+        @Override
+        public @Nullable Object findDeserializer(MapperConfig<?> config, Annotated element) {
+            return super.findDeserializer(config, checked(element));
+        }
+
+        private static Annotated checked(Annotated element) {
+            List<String> names =
+                    element.annotations()
+                            .map(annotation -> annotation.annotationType().getName())
+                            .toList();
+            for (String name : names) {
+                if (name.startsWith(OLD_PACKAGE)
+                        && !names.contains(name.replace(OLD_PACKAGE, NEW_PACKAGE))) {
+                    throw new IllegalArgumentException(
+                            "%s has Jackson 2's @%s, which would be ignored: use %s"
+                                    .formatted(
+                                            element,
+                                            name.substring(OLD_PACKAGE.length()),
+                                            name.replace(OLD_PACKAGE, NEW_PACKAGE)));
+                }
+            }
+            return element;
+        }
+    }
+
     /** Stored values were written with the defaults of Jackson 2, so it keeps those. */
     private static ObjectMapper mapper() {
         JsonMapper.Builder mapper =
                 DocumentCodec.JSON
                         .rebuild()
                         .accessorNaming(new PropertyNames())
+                        .annotationIntrospector(new OldAnnotationCheck())
                         .changeDefaultVisibility(visibility ->
                                 visibility
                                         .withCreatorVisibility(Visibility.ANY)

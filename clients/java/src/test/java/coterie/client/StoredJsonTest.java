@@ -2,11 +2,13 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -18,9 +20,11 @@ import java.util.Date;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.PropertyNamingStrategies;
 
 /** The expected texts are what the client of 0.10.0 stored, where Jackson 3's defaults differ. */
 class StoredJsonTest {
@@ -93,5 +97,40 @@ class StoredJsonTest {
         assertThat(codec.encode(codec.decoder().apply(json.getBytes(UTF_8))))
                 .asString(UTF_8)
                 .isEqualTo(json);
+    }
+
+    @JsonNaming
+    record OldNames(String firstName) {}
+
+    record OldField(@JsonNaming String firstName) {}
+
+    record Outer(OldNames inner) {}
+
+    /** An application can serve both versions of Jackson. */
+    @JsonNaming
+    @tools.jackson.databind.annotation.JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+    record BothNames(String firstName) {}
+
+    static Stream<Object> valuesWithOldAnnotations() {
+        return Stream.of(new OldNames("a"), new OldField("a"), new Outer(new OldNames("a")));
+    }
+
+    @ParameterizedTest
+    @MethodSource("valuesWithOldAnnotations")
+    <T> void anAnnotationThatWouldBeIgnoredIsRejected(T value) {
+        @SuppressWarnings("unchecked") // it is the value's own class
+        Codec<T> codec = Codec.json((Class<T>) value.getClass());
+
+        assertThatThrownBy(() -> codec.encode(value))
+                .hasMessageContainingAll("Old", "@JsonNaming", "tools.jackson");
+        assertThatThrownBy(() -> codec.decoder().apply("{}".getBytes(UTF_8)))
+                .hasMessageContaining("@JsonNaming");
+    }
+
+    @Test
+    void anOldAnnotationIsAllowedBesideItsSuccessor() {
+        assertThat(Codec.json(BothNames.class).encode(new BothNames("a")))
+                .asString(UTF_8)
+                .isEqualTo("{\"first_name\":\"a\"}");
     }
 }
