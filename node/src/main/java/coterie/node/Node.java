@@ -46,7 +46,6 @@ import coterie.storage.memory.NodeMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -81,7 +80,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final HealthMonitor healthMonitor;
     private final MetadataControl control;
     private volatile @Nullable Function<Command, ProposalResult> proposalFixture;
-    private final @Nullable RollbackGuard rollbackGuard;
+    private final RollbackGuard rollbackGuard;
     private final KeyValueStore ordinaryKeys;
     private final StrongKeyRouter strongKeys;
     private final ChangeFeeds feeds;
@@ -104,8 +103,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * @param shardDependencies the dependencies of each shard, in shard order
      * @param metadataLog the log that changes the metadata, which runs in the first shard's
      *     environment; null if the metadata never changes
-     * @param rollbackInputs the data directory's record of this node's earlier runs; null if the
-     *     directory is never restored from a copy
+     * @param rollbackInputs the data directory's record of this node's earlier runs
      */
     public Node(
             NodeId self,
@@ -113,7 +111,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
             NodeSettings settings,
             List<ShardDependencies> shardDependencies,
             @Nullable MetadataLog metadataLog,
-            @Nullable RollbackInputs rollbackInputs) {
+            RollbackInputs rollbackInputs) {
         this.self = self;
         this.view = View.of(metadata);
         this.adopted = metadata;
@@ -140,10 +138,8 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                         : new MetadataControl.Replicated(
                                 shards, metadataLog, shardGroup, settings.ring());
         this.rollbackGuard =
-                rollbackInputs == null
-                        ? null
-                        : new RollbackGuard(
-                                rollbackInputs, environment, shardGroup, () -> topology().epoch());
+                new RollbackGuard(
+                        rollbackInputs, environment, shardGroup, () -> topology().epoch());
 
         this.ordinaryKeys = new OrdinaryKeyRouter(this, shards);
         this.strongKeys = new StrongKeyRouter(this, shards, diskId);
@@ -216,7 +212,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         repair.start();
         firstShard.post(reachability::start);
         control.start(this::adopt);
-        shards.postToComponent(rollbackGuard, RollbackGuard::start);
+        firstShard.post(rollbackGuard::start);
         firstShard.post(healthMonitor::start);
     }
 
@@ -341,7 +337,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      */
     public void adopt(ClusterMetadata metadata) {
         view = View.of(metadata);
-        shards.postToComponent(rollbackGuard, RollbackGuard::onMetadataChanged);
+        firstShard.post(rollbackGuard::onMetadataChanged);
         adopt(metadata, 0);
     }
 
@@ -547,30 +543,28 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public boolean isRollbackCheckDone() {
-        return rollbackGuard == null || rollbackGuard.isCheckComplete();
+        return rollbackGuard.isCheckComplete();
     }
 
     @Override
     public boolean isRollbackCheckConfirmed() {
-        return rollbackGuard == null || rollbackGuard.isVerifiedByPeer();
+        return rollbackGuard.isVerifiedByPeer();
     }
 
     @Override
     public boolean mayShareRecordsWith(NodeId member) {
-        return rollbackGuard == null
-                || rollbackGuard.mayShareRecordsWith(member)
-                || member.equals(self);
+        return rollbackGuard.mayShareRecordsWith(member) || member.equals(self);
     }
 
     /** See {@link RollbackGuard#mayTakeOver}. Runs on the first shard's mailbox. */
     boolean mayTakeOver() {
-        return rollbackGuard == null || rollbackGuard.mayTakeOver();
+        return rollbackGuard.mayTakeOver();
     }
 
     /** The wall time of this start, and below the order of every later run of this member. */
     long startedMillis() {
         long nowMillis = shards.first().context().environment().wallMillis();
-        return rollbackGuard == null ? nowMillis : Math.min(nowMillis, rollbackGuard.runOrder());
+        return Math.min(nowMillis, rollbackGuard.runOrder());
     }
 
     /** The listener learns, on the first shard, that the data directory must not serve. */
@@ -582,36 +576,33 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         refusalListener.accept(refusal);
     }
 
-    /** Only for a node that was given {@link RollbackInputs}. */
     public RollbackGuard rollbackGuard() {
-        return Objects.requireNonNull(rollbackGuard);
+        return rollbackGuard;
     }
 
     @Override
     public long toPurgeTime(long wallMillis) {
-        return rollbackGuard == null
-                ? wallMillis
-                : rollbackGuard.watermark().toPurgeTime(wallMillis);
+        return rollbackGuard.watermark().toPurgeTime(wallMillis);
     }
 
     @Override
     public void recordPurge(long storedAtMillis) {
-        shards.postToComponent(rollbackGuard, guard -> guard.onPurged(storedAtMillis));
+        firstShard.post(() -> rollbackGuard.onPurged(storedAtMillis));
     }
 
     @Override
-    public @Nullable RollbackWitnesses rollbackWitnesses() {
+    public RollbackWitnesses rollbackWitnesses() {
         return rollbackGuard;
     }
 
     @Override
     public List<NodeId> membersAwaitedForRollbackCheck() {
-        return rollbackGuard == null ? List.of() : rollbackGuard.awaitedMembers();
+        return rollbackGuard.awaitedMembers();
     }
 
     @Override
     public void trustCopiedDirectory() {
-        shards.postToComponent(rollbackGuard, RollbackGuard::trustCopiedDirectory);
+        firstShard.post(rollbackGuard::trustCopiedDirectory);
     }
 
     @Override

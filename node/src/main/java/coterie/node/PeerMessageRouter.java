@@ -15,7 +15,6 @@ import coterie.replication.rollback.RollbackGuard;
 import coterie.replication.rollback.RollbackMessage.WitnessReply;
 import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.NodeId;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Passes messages and connection events from peers to the shard or node-wide component that handles
@@ -26,7 +25,7 @@ record PeerMessageRouter(
         Reachability reachability,
         HealthMonitor health,
         MetadataControl control,
-        @Nullable RollbackGuard rollbackGuard)
+        RollbackGuard rollbackGuard)
         implements PeerListener {
 
     @Override
@@ -36,12 +35,10 @@ record PeerMessageRouter(
                 Shard shard = shards.of(request);
                 shard.post(() -> shard.receive(from, request));
             }
-            case Gossip gossip -> shards.first().post(() -> reachability.onMessage(from, gossip));
-            case HealthMessage report -> shards.first().post(() -> health.onMessage(from, report));
+            case Gossip gossip -> post(() -> reachability.onMessage(from, gossip));
+            case HealthMessage report -> post(() -> health.onMessage(from, report));
             case ConsensusMessage consensus -> {
-                if (rollbackGuard == null
-                        || rollbackGuard.isCheckComplete()
-                        || !consensus.message().isVoteRequest()) {
+                if (rollbackGuard.isCheckComplete() || !consensus.message().isVoteRequest()) {
                     control.postToLog(component -> component.onMessage(from, consensus.message()));
                 }
             }
@@ -51,15 +48,9 @@ record PeerMessageRouter(
                     control.postToRing(component -> component.onMessage(from, grant));
             case ClockMessage clock ->
                     control.postToRing(component -> component.onMessage(from, clock));
-            case WitnessRequest request ->
-                    shards.postToComponent(
-                            rollbackGuard, component -> component.onMessage(from, request));
-            case PositionReport report ->
-                    shards.postToComponent(
-                            rollbackGuard, component -> component.onMessage(from, report));
-            case WitnessReply reply ->
-                    shards.postToComponent(
-                            rollbackGuard, component -> component.onMessage(from, reply));
+            case WitnessRequest request -> post(() -> rollbackGuard.onMessage(from, request));
+            case PositionReport report -> post(() -> rollbackGuard.onMessage(from, report));
+            case WitnessReply reply -> post(() -> rollbackGuard.onMessage(from, reply));
             case PeerReply reply -> {
                 if (reply instanceof PeerReply.Stored stored && stored.position() != null) {
                     onMessage(from, stored.position());
@@ -77,9 +68,9 @@ record PeerMessageRouter(
     @Override
     public void onConnected(NodeId peer) {
         shards.postToAll(shard -> shard.onConnected(peer));
-        shards.first().post(() -> reachability.onConnected(peer));
-        shards.first().post(() -> health.onConnected(peer));
-        shards.postToComponent(rollbackGuard, component -> component.onConnected(peer));
+        post(() -> reachability.onConnected(peer));
+        post(() -> health.onConnected(peer));
+        post(() -> rollbackGuard.onConnected(peer));
         control.postToLog(component -> component.onConnected(peer));
         control.postToRing(component -> component.onConnected(peer));
     }
@@ -87,10 +78,14 @@ record PeerMessageRouter(
     @Override
     public void onDisconnected(NodeId peer) {
         shards.postToAll(shard -> shard.context().onDisconnected(peer));
-        shards.first().post(() -> reachability.onDisconnected(peer));
-        shards.first().post(() -> health.onDisconnected(peer));
-        shards.postToComponent(rollbackGuard, component -> component.onDisconnected(peer));
+        post(() -> reachability.onDisconnected(peer));
+        post(() -> health.onDisconnected(peer));
+        post(() -> rollbackGuard.onDisconnected(peer));
         control.postToLog(component -> component.onDisconnected(peer));
+    }
+
+    private void post(Runnable task) {
+        shards.first().post(task);
     }
 
     /** Does nothing, because {@code RemovalGuard} handles it. */

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** A node's shards, and the rules that pick the shard for a request. Thread-safe. */
 final class Shards {
@@ -92,15 +91,5 @@ final class Shards {
 
     void postToAll(Consumer<Shard> task) {
         shards.forEach(shard -> shard.post(() -> task.accept(shard)));
-    }
-
-    /**
-     * Runs a task of a node-wide component on the first shard's mailbox. Does nothing if the
-     * component is null.
-     */
-    <R> void postToComponent(@Nullable R component, Consumer<R> task) {
-        if (component != null) {
-            first().post(() -> task.accept(component));
-        }
     }
 }

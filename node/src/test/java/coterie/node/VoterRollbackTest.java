@@ -14,10 +14,9 @@ import coterie.cluster.testkit.FakeEnvironment;
 import coterie.cluster.testkit.TestMetadata;
 import coterie.consensus.member.DurableState;
 import coterie.features.strong.replica.RegisterDigests;
-import coterie.replication.rollback.RollbackInputs;
+import coterie.node.testkit.TestRuns;
 import coterie.replication.rollback.RollbackMessage.WitnessReply;
 import coterie.replication.rollback.RollbackMessage.WitnessRequest;
-import coterie.replication.rollback.RunHistory;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -98,15 +97,7 @@ class VoterRollbackTest {
                 NodeSettings.DEFAULT,
                 List.of(new ShardDependencies(environment, environment, engine, _ -> {})),
                 log,
-                new RollbackInputs(
-                        99,
-                        RunHistory.NONE,
-                        1,
-                        (_, onDurable) -> time.schedule(0, onDurable),
-                        0,
-                        false,
-                        0,
-                        0));
+                TestRuns.first(99, environment));
     }
 
     private static Member member(String name) {

@@ -6,6 +6,7 @@ import coterie.cluster.environment.ClusterClock;
 import coterie.cluster.environment.Environment;
 import coterie.cluster.environment.NodePort;
 import coterie.cluster.environment.RollbackWitnesses;
+import coterie.cluster.message.PositionReport;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.settings.NodeSettings;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A node of one shard that has a lease, sees only healthy members, and can commit nothing. */
 record FakeNode(NodeId self, Environment environment, NodeMemory memory, ClusterClock clock)
-        implements NodePort {
+        implements NodePort, RollbackWitnesses {
 
     FakeNode(NodeId self, Environment environment, NodeSettings settings) {
         this(
@@ -72,8 +73,18 @@ record FakeNode(NodeId self, Environment environment, NodeMemory memory, Cluster
     public void fetchRing(NodeId from) {}
 
     @Override
-    public @Nullable RollbackWitnesses rollbackWitnesses() {
-        return null;
+    public RollbackWitnesses rollbackWitnesses() {
+        return this;
+    }
+
+    @Override
+    public List<NodeId> connectedWitnesses() {
+        return List.of();
+    }
+
+    @Override
+    public PositionReport positionReport() {
+        throw new AssertionError("no witness is connected");
     }
 
     @Override

@@ -63,7 +63,7 @@ public interface NodePort {
      * The members that record this node's storage position for rollback detection, or null if its
      * data directory is never rolled back.
      */
-    @Nullable RollbackWitnesses rollbackWitnesses();
+    RollbackWitnesses rollbackWitnesses();
 
     /**
      * The latest purge time, which all members share, at which the wall clock showed the given

@@ -73,8 +73,7 @@ final class StoragePositionReporter {
         long position = dependencies.engine().lastCommitNumber();
         if (position > lastReportedByMember.getOrDefault(member, 0L)) {
             RollbackWitnesses witnesses = node.rollbackWitnesses();
-            if (witnesses != null
-                    && Collections.binarySearch(witnesses.connectedWitnesses(), member) >= 0) {
+            if (Collections.binarySearch(witnesses.connectedWitnesses(), member) >= 0) {
                 lastReportedByMember.put(member, position);
                 if (isPreferredWitness(member)) {
                     lastReportedToPreferred = position;
@@ -97,8 +96,7 @@ final class StoragePositionReporter {
     /** Reports to the first reachable preferred witness, or to another member if there is none. */
     private void reportToPreferredWitness() {
         if (dependencies.engine().lastCommitNumber() > lastReportedToPreferred) {
-            RollbackWitnesses witnesses = node.rollbackWitnesses();
-            List<NodeId> members = witnesses == null ? List.of() : witnesses.connectedWitnesses();
+            List<NodeId> members = node.rollbackWitnesses().connectedWitnesses();
             NodeId fallback = null;
             // Each node starts its search at the member after itself. Otherwise the first member
             // would receive the reports of all nodes.

@@ -19,6 +19,7 @@ import coterie.cluster.testkit.TestMetadata;
 import coterie.cluster.transport.status.PeerStatus;
 import coterie.node.Node;
 import coterie.node.PeerProtocols;
+import coterie.node.testkit.TestRuns;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -48,6 +49,7 @@ class NodesOverSocketsTest {
     private static final int KEYS = 200;
 
     private final TransportFixture fixture = new TransportFixture();
+    private int runs;
 
     @AfterEach
     void close() {
@@ -71,7 +73,14 @@ class NodesOverSocketsTest {
                             Await.next(engines),
                             event -> {}));
         }
-        Node node = new Node(self, TestMetadata.of(RING), NodeSettings.DEFAULT, parts, null, null);
+        Node node =
+                new Node(
+                        self,
+                        TestMetadata.of(RING),
+                        NodeSettings.DEFAULT,
+                        parts,
+                        null,
+                        TestRuns.first(++runs, parts.getFirst().environment()));
         fixture.start(transport, node.peerListener());
         node.start();
         return new StartedNode(node, transport);

@@ -14,6 +14,7 @@ import coterie.cluster.settings.RepairSettings;
 import coterie.cluster.shard.ShardContext;
 import coterie.node.Node;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.node.testkit.TestRuns;
 import coterie.replication.LoneShard;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -247,7 +248,7 @@ class OutageTest {
                         context.settings(),
                         List.of(dependencies),
                         null,
-                        null);
+                        TestRuns.first(1, context.environment()));
 
         assertThat(node.areHintsEnabled()).isEqualTo(isEnabled);
     }
