@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Builds this node's {@link LagReport}. Runs on the first shard's mailbox. */
 final class LagReporter {
@@ -18,24 +17,23 @@ final class LagReporter {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final Shards shards;
-    private final @Nullable MetadataLog log;
+    private final MetadataLog log;
     private final Environment environment;
 
     /** When the metadata changed, by the log's next slot afterwards. */
     private final TreeMap<Long, Long> changedAtNanos = new TreeMap<>();
 
-    LagReporter(Shards shards, @Nullable MetadataLog log) {
+    LagReporter(Shards shards, MetadataLog log) {
         this.shards = shards;
         this.log = log;
         this.environment = shards.first().context().environment();
-        if (log != null) {
-            // The stored metadata is of unknown age, so it is not in flight.
-            recordChange(log, Lag.IN_FLIGHT_MILLIS * NANOS_PER_MILLI);
-            log.addMetadataListener(_ -> recordChange(log, 0));
-        }
+
+        // The stored metadata is of unknown age, so it is not in flight.
+        recordChange(Lag.IN_FLIGHT_MILLIS * NANOS_PER_MILLI);
+        log.addMetadataListener(_ -> recordChange(0));
     }
 
-    private void recordChange(MetadataLog log, long ageNanos) {
+    private void recordChange(long ageNanos) {
         long slot = log.nextSlot().number();
         // A recovery can shorten the log.
         changedAtNanos.tailMap(slot, false).clear();
@@ -65,9 +63,7 @@ final class LagReporter {
     }
 
     private long nextUnstoredSlot() {
-        if (log == null) {
-            return 0;
-        }
+
         return log.hasUnstorableMetadata() ? changedAtNanos.lastKey() : log.nextSlot().number();
     }
 }

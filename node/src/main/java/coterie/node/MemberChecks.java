@@ -107,9 +107,7 @@ final class MemberChecks implements MemberReportService.CheckHandler {
         log.onceDurable(() -> visitShards(0, true, () -> shards.first().post(onDrained)));
     }
 
-    /**
-     * Follows the metadata, which {@link Node#adopt} passes through the shards in the same order.
-     */
+    /** Follows the metadata, which {@link Node} passes through the shards in the same order. */
     private void visitShards(int index, boolean drains, Runnable onDone) {
         if (index == shards.size()) {
             onDone.run();

@@ -48,7 +48,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,8 +77,8 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final LocalDiskId diskId;
     private final Reachability reachability;
     private final HealthMonitor healthMonitor;
-    private final MetadataControl control;
-    private volatile @Nullable Function<Command, ProposalResult> proposalFixture;
+    private final MetadataLog log;
+    private final RingController ring;
     private final RollbackGuard rollbackGuard;
     private final KeyValueStore ordinaryKeys;
     private final StrongKeyRouter strongKeys;
@@ -102,7 +101,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * @param metadata the latest cluster metadata that this node knows
      * @param shardDependencies the dependencies of each shard, in shard order
      * @param metadataLog the log that changes the metadata, which runs in the first shard's
-     *     environment; null if the metadata never changes
+     *     environment
      * @param rollbackInputs the data directory's record of this node's earlier runs
      */
     public Node(
@@ -110,7 +109,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
             ClusterMetadata metadata,
             NodeSettings settings,
             List<ShardDependencies> shardDependencies,
-            @Nullable MetadataLog metadataLog,
+            MetadataLog metadataLog,
             RollbackInputs rollbackInputs) {
         this.self = self;
         this.view = View.of(metadata);
@@ -132,11 +131,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         this.healthMonitor = new HealthMonitor(this, shards);
         Environment environment = firstShard.context().environment();
         ShardGroup shardGroup = new ShardGroup(this, shardList, diskId, metadataLog);
-        this.control =
-                metadataLog == null
-                        ? new MetadataControl.Fixed(firstShard)
-                        : new MetadataControl.Replicated(
-                                shards, metadataLog, shardGroup, settings.ring());
+        this.log = metadataLog;
+        this.ring = new RingController(self, log, shardGroup, environment, settings.ring());
+        firstShard.reporting().setCheckHandler(new MemberChecks(shards, log));
         this.rollbackGuard =
                 new RollbackGuard(
                         rollbackInputs, environment, shardGroup, () -> topology().epoch());
@@ -145,7 +142,8 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         this.strongKeys = new StrongKeyRouter(this, shards, diskId);
         this.feeds = new FeedRouter(shards, ordinaryKeys, strongKeys);
         this.peerListener =
-                new PeerMessageRouter(shards, reachability, healthMonitor, control, rollbackGuard);
+                new PeerMessageRouter(
+                        shards, reachability, healthMonitor, log, ring, rollbackGuard);
     }
 
     public KeyValueStore ordinaryKeys() {
@@ -211,7 +209,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         shards.postToAll(Shard::start);
         repair.start();
         firstShard.post(reachability::start);
-        control.start(this::adopt);
+        log.addMetadataListener(this::adopt);
+        firstShard.post(log::start);
+        firstShard.post(ring::start);
         firstShard.post(rollbackGuard::start);
         firstShard.post(healthMonitor::start);
     }
@@ -227,17 +227,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public void preview(Command command, Consumer<Command> listener) {
-        control.preview(command, listener);
+        firstShard.post(() -> listener.accept(ring.preview(command)));
     }
 
     @Override
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-        Function<Command, ProposalResult> fixture = proposalFixture;
-        if (fixture == null) {
-            control.propose(command, timeoutNanos, listener);
-        } else {
-            firstShard.post(() -> listener.accept(fixture.apply(command)));
-        }
+        firstShard.post(() -> ring.submit(command, timeoutNanos, listener));
     }
 
     @Override
@@ -253,27 +248,23 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                                         : null));
     }
 
-    /** For a node without a metadata log: lets a fixture decide the commands that it proposes. */
-    public void decideProposalsWith(Function<Command, ProposalResult> fixture) {
-        proposalFixture = fixture;
-    }
-
     @Override
     public void changeBucket(
             Command.OnBucket command,
             long timeoutNanos,
             BiConsumer<ProposalResult, Boolean> listener) {
-        control.changeBucket(command, timeoutNanos, listener);
+        firstShard.post(() ->
+                new BucketChange(firstShard.context(), log, command, timeoutNanos).start(listener));
     }
 
     @Override
     public boolean mayUpgrade() {
-        return control.mayUpgrade();
+        return log.mayUpgrade();
     }
 
     @Override
     public boolean runsLatestVersion(NodeId member) {
-        return control.runsLatestVersion(member);
+        return log.runsLatestVersion(member);
     }
 
     @Override
@@ -283,7 +274,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public MetadataLogView metadataLog() {
-        return control.metadataLog();
+        return log.view();
     }
 
     /**
@@ -321,7 +312,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public Map<String, Credential> credentials() {
-        ClusterMetadata newer = control.unstorableMetadata();
+        ClusterMetadata newer = log.unstorableMetadata();
         return (newer == null ? metadata() : newer).credentials();
     }
 
@@ -330,12 +321,8 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         return view.topology();
     }
 
-    /**
-     * Makes requests use this metadata from now on.
-     *
-     * @param metadata must not be older than the current metadata
-     */
-    public void adopt(ClusterMetadata metadata) {
+    /** Makes requests use this metadata from now on. */
+    private void adopt(ClusterMetadata metadata) {
         view = View.of(metadata);
         firstShard.post(rollbackGuard::onMetadataChanged);
         adopt(metadata, 0);
@@ -381,26 +368,26 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      */
     @Override
     public boolean mayServeStrict(long nowNanos) {
-        return control.mayServeStrict(nowNanos);
+        return ring.mayServeStrict(nowNanos);
     }
 
     /**
-     * Whether this node holds a ring lease, or does not need one.
+     * Whether this node holds a ring lease.
      *
      * @param nowNanos the time on the first shard's clock
      */
     public boolean hasLease(long nowNanos) {
-        return control.hasLease(nowNanos);
+        return ring.hasLease(nowNanos);
     }
 
     @Override
     public @Nullable TransferStatus ringChangeProgress() {
-        return control.ringChangeProgress();
+        return ring.ringChangeProgress();
     }
 
     @Override
     public long unreachableNanos(NodeId member) {
-        return reachability.isReachable(member) ? 0 : control.unreachableNanos(member);
+        return reachability.isReachable(member) ? 0 : ring.unreachableNanos(member);
     }
 
     /** Each shard's progress in fetching and handing over partitions. */
@@ -415,7 +402,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public void fetchRing(NodeId from) {
-        control.postToLog(log -> log.catchUp(from));
+        firstShard.post(() -> log.catchUp(from));
     }
 
     @Override
@@ -474,9 +461,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * clients should use another node.
      */
     public boolean isStuckOnOldMetadata() {
-        boolean mayMissRevocations = control.hasStoppedLearning() && !credentials().isEmpty();
+        boolean mayMissRevocations = log.hasStoppedLearning() && !credentials().isEmpty();
         return mayMissRevocations
-                || (control.unstorableMetadata() != null && routingHealthOf(self).isDiskUnusable());
+                || (log.unstorableMetadata() != null && routingHealthOf(self).isDiskUnusable());
     }
 
     @Override
@@ -515,7 +502,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     /** Called on the first shard. A member that disconnects counts as healthy again. */
     void onHealthChanged(NodeId member, Health health) {
         memberListener.accept(member);
-        control.postToRing(RingController::onHealthChanged);
+        firstShard.post(ring::onHealthChanged);
         if (health == Health.HEALTHY && !member.equals(self) && isReachable(member)) {
             shards.postToAll(shard -> shard.onMemberReachable(member));
         }
@@ -525,7 +512,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     void onReachabilityChanged(NodeId member, boolean isReachable) {
         memberListener.accept(member);
         firstShard.post(healthMonitor::onReachabilityChanged);
-        control.postToRing(RingController::onReachabilityChanged);
+        firstShard.post(ring::onReachabilityChanged);
         if (isReachable) {
             shards.postToAll(shard -> shard.onMemberReachable(member));
         }

@@ -25,7 +25,6 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the background tasks that run once for each node, on its first shard: the timer of
@@ -38,24 +37,20 @@ public final class NodeRepair {
     private final AntiEntropyTimer timer;
     private final LagReporter lagReporter;
     private final QuorumChangeDrain changeDrain;
-    private final @Nullable QuorumChangeDriver changeDriver;
-    private final @Nullable HintDrain hintDrain;
+    private final QuorumChangeDriver changeDriver;
+    private final HintDrain hintDrain;
     private final HintAges hintAges = new HintAges();
 
-    NodeRepair(Shards shards, @Nullable MetadataLog metadataLog) {
+    NodeRepair(Shards shards, MetadataLog metadataLog) {
         this.shards = shards;
         this.lagReporter = new LagReporter(shards, metadataLog);
         this.changeDrain = new QuorumChangeDrain(shards, metadataLog);
-        this.changeDriver =
-                metadataLog == null
-                        ? null
-                        : new QuorumChangeDriver(shards.first().context(), metadataLog);
         ShardContext first = shards.first().context();
-        this.hintDrain = metadataLog == null ? null : new HintDrain(first, metadataLog);
+        this.changeDriver = new QuorumChangeDriver(first, metadataLog);
+        this.hintDrain = new HintDrain(first, metadataLog);
         this.timer =
                 new AntiEntropyTimer(
-                        shards.first().context(),
-                        round -> shards.postToAll(shard -> shard.startRepairRound(round)));
+                        first, round -> shards.postToAll(shard -> shard.startRepairRound(round)));
     }
 
     void start() {
@@ -72,12 +67,8 @@ public final class NodeRepair {
             return;
         }
         changeDrain.onMetadataChanged();
-        if (changeDriver != null) {
-            changeDriver.onMetadataChanged();
-        }
-        if (hintDrain != null) {
-            hintDrain.onMetadataChanged();
-        }
+        changeDriver.onMetadataChanged();
+        hintDrain.onMetadataChanged();
     }
 
     /** Reports {@link MemberSafety#uncopied}. The listener is called on a shard's mailbox. */

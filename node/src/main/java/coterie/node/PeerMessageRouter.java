@@ -1,6 +1,8 @@
 package coterie.node;
 
 import coterie.cluster.environment.PeerListener;
+import coterie.cluster.membership.RingController;
+import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.message.ConsensusMessage;
 import coterie.cluster.message.Gossip;
 import coterie.cluster.message.LeaseGrant;
@@ -24,7 +26,8 @@ record PeerMessageRouter(
         Shards shards,
         Reachability reachability,
         HealthMonitor health,
-        MetadataControl control,
+        MetadataLog log,
+        RingController ring,
         RollbackGuard rollbackGuard)
         implements PeerListener {
 
@@ -39,15 +42,12 @@ record PeerMessageRouter(
             case HealthMessage report -> post(() -> health.onMessage(from, report));
             case ConsensusMessage consensus -> {
                 if (rollbackGuard.isCheckComplete() || !consensus.message().isVoteRequest()) {
-                    control.postToLog(component -> component.onMessage(from, consensus.message()));
+                    post(() -> log.onMessage(from, consensus.message()));
                 }
             }
-            case RingReport report ->
-                    control.postToRing(component -> component.onMessage(from, report));
-            case LeaseGrant grant ->
-                    control.postToRing(component -> component.onMessage(from, grant));
-            case ClockMessage clock ->
-                    control.postToRing(component -> component.onMessage(from, clock));
+            case RingReport report -> post(() -> ring.onMessage(from, report));
+            case LeaseGrant grant -> post(() -> ring.onMessage(from, grant));
+            case ClockMessage clock -> post(() -> ring.onMessage(from, clock));
             case WitnessRequest request -> post(() -> rollbackGuard.onMessage(from, request));
             case PositionReport report -> post(() -> rollbackGuard.onMessage(from, report));
             case WitnessReply reply -> post(() -> rollbackGuard.onMessage(from, reply));
@@ -71,8 +71,8 @@ record PeerMessageRouter(
         post(() -> reachability.onConnected(peer));
         post(() -> health.onConnected(peer));
         post(() -> rollbackGuard.onConnected(peer));
-        control.postToLog(component -> component.onConnected(peer));
-        control.postToRing(component -> component.onConnected(peer));
+        post(() -> log.onConnected(peer));
+        post(() -> ring.onConnected(peer));
     }
 
     @Override
@@ -81,7 +81,7 @@ record PeerMessageRouter(
         post(() -> reachability.onDisconnected(peer));
         post(() -> health.onDisconnected(peer));
         post(() -> rollbackGuard.onDisconnected(peer));
-        control.postToLog(component -> component.onDisconnected(peer));
+        post(() -> log.onDisconnected(peer));
     }
 
     private void post(Runnable task) {

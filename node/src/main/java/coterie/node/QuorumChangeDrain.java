@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tells the shards when no further write of a bucket's earlier settings can arrive: every member
@@ -27,12 +26,12 @@ final class QuorumChangeDrain {
 
     private final Shards shards;
     private final ShardContext shard;
-    private final @Nullable MetadataLog log;
+    private final MetadataLog log;
     private final Map<String, Goal> draining = new TreeMap<>();
     private final Map<String, Goal> drained = new TreeMap<>();
     private boolean isBusy;
 
-    QuorumChangeDrain(Shards shards, @Nullable MetadataLog log) {
+    QuorumChangeDrain(Shards shards, MetadataLog log) {
         this.shards = shards;
         this.shard = shards.first().context();
         this.log = log;
@@ -41,10 +40,8 @@ final class QuorumChangeDrain {
     void onMetadataChanged() {
         ClusterMetadata metadata = shard.rings().metadata();
         Map<String, Goal> goals = Goal.allIn(metadata);
-        if (endsChanges()) {
-            // Without an id, a change cannot be told from a later one with the same settings.
-            goals.values().removeIf(goal -> goal.change().checkId() == 0);
-        }
+        // Without an id, a change cannot be told from a later one with the same settings.
+        goals.values().removeIf(goal -> goal.change().checkId() == 0);
         draining.entrySet().retainAll(goals.entrySet());
         if (drained.entrySet().retainAll(goals.entrySet())) {
             publish();
@@ -54,15 +51,7 @@ final class QuorumChangeDrain {
         }
         isBusy = true;
         draining.putAll(goals);
-        if (log == null) {
-            awaitHints(shard.environment().nanos());
-        } else {
-            awaitRequests(log.nextSlot());
-        }
-    }
-
-    private boolean endsChanges() {
-        return log != null;
+        awaitRequests(log.nextSlot());
     }
 
     private void awaitRequests(LogSlot nextSlot) {
@@ -108,15 +97,12 @@ final class QuorumChangeDrain {
         shards.postToAll(each -> each.ordinaryShard().replicaCountRaiser().onDrained(copy));
     }
 
-    /**
-     * Reports each change until it has ended, or until it is copied if it cannot end. The listener
-     * is called on a shard's mailbox.
-     */
+    /** Reports each change until it has ended. The listener is called on a shard's mailbox. */
     void report(Consumer<Map<String, Set<Integer>>> listener) {
         Map<String, Set<Integer>> uncopied = new TreeMap<>();
-        Goal.allIn(shard.rings().metadata()).keySet().stream()
-                .filter(bucket -> endsChanges() || !drained.containsKey(bucket))
-                .forEach(bucket -> uncopied.put(bucket, new TreeSet<>()));
+        for (String bucket : Goal.allIn(shard.rings().metadata()).keySet()) {
+            uncopied.put(bucket, new TreeSet<>());
+        }
         shards.visitInTurn(
                 each -> each.ordinaryShard().replicaCountRaiser().reportTo(uncopied),
                 () -> listener.accept(uncopied));

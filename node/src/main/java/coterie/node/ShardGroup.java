@@ -29,11 +29,10 @@ final class ShardGroup implements RingPort, RollbackPort {
     private final Node node;
     private final List<Shard> shards;
     private final LocalDiskId diskId;
-    private final @Nullable MetadataLog metadataLog;
+    private final MetadataLog metadataLog;
     private final boolean wasDataLossKnownAtStart;
 
-    ShardGroup(
-            Node node, List<Shard> shards, LocalDiskId diskId, @Nullable MetadataLog metadataLog) {
+    ShardGroup(Node node, List<Shard> shards, LocalDiskId diskId, MetadataLog metadataLog) {
         this.diskId = diskId;
         this.node = node;
         this.shards = shards;
@@ -183,13 +182,8 @@ final class ShardGroup implements RingPort, RollbackPort {
      */
     @Override
     public void onDataLossDetected(Runnable onDurable) {
-        MetadataLog log = metadataLog;
-        if (log == null) {
-            recordDataLoss(onDurable);
-        } else {
-            log.onRollbackDetected();
-            recordDataLoss(() -> log.onceDurable(onDurable));
-        }
+        metadataLog.onRollbackDetected();
+        recordDataLoss(() -> metadataLog.onceDurable(onDurable));
     }
 
     private void recordDataLoss(Runnable onDurable) {

@@ -151,11 +151,11 @@ class FieldsBetweenNodesTest {
 
     /** An earlier check or ring may not have seen all writes. */
     @ParameterizedTest
-    @CsvSource({"7, 0, true", "9, 0, false", "7, 1, false"})
+    @CsvSource({"0, 0, true", "2, 0, false", "0, 1, false"})
     void shardConfirmsACopyOnlyForItsOwnCheckAndEpoch(
-            long checkId, int laterEpochs, boolean isCopied) {
+            int laterChecks, int laterEpochs, boolean isCopied) {
         configure(4, 2, true);
-        cluster.applyMetadata(new Command.BeginQuorumCheck("b", 7));
+        long checkId = cluster.metadata().bucket("b").quorumChange().checkId() + laterChecks;
         cluster.advanceMillis(30_000);
         Epoch epoch = new Epoch(cluster.membership().epoch().value() + laterEpochs);
         var query =

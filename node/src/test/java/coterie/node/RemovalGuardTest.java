@@ -3,15 +3,14 @@ package coterie.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.ShardDependencies;
-import coterie.cluster.membership.BootstrapSnapshot;
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.DirectoryId;
 import coterie.cluster.testkit.FakeEnvironment;
-import coterie.consensus.member.DurableState;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.node.testkit.TestNodes;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -61,13 +60,7 @@ class RemovalGuardTest {
     private RemovalGuard startGuard() {
         Node node = cluster.node("n1");
         FakeEnvironment environment = new FakeEnvironment(time);
-        MetadataLog log =
-                new MetadataLog(
-                        node.self(),
-                        DurableState.fresh(BootstrapSnapshot.snapshot(node.metadata(), 3), 1),
-                        (_, onDurable) -> onDurable.run(),
-                        environment,
-                        new VoterRollbackTest.NoOpListener());
+        MetadataLog log = TestNodes.log(node.self(), node.metadata(), environment);
         ShardDependencies shard =
                 new ShardDependencies(environment, environment, cluster.engine("n1"), _ -> {});
         RemovalGuard guard =

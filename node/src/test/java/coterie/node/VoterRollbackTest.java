@@ -5,16 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.membership.BootstrapSnapshot;
 import coterie.cluster.membership.log.MetadataLog;
-import coterie.cluster.membership.log.MetadataLogListener;
 import coterie.cluster.message.Message;
-import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.paxos.DurableStateCodec;
 import coterie.cluster.settings.NodeSettings;
 import coterie.cluster.testkit.FakeEnvironment;
+import coterie.cluster.testkit.NoOpListener;
 import coterie.cluster.testkit.TestMetadata;
 import coterie.consensus.member.DurableState;
 import coterie.features.strong.replica.RegisterDigests;
-import coterie.node.testkit.TestRuns;
+import coterie.node.testkit.TestNodes;
 import coterie.replication.rollback.RollbackMessage.WitnessReply;
 import coterie.replication.rollback.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
@@ -52,18 +51,6 @@ class VoterRollbackTest {
         }
     }
 
-    static final class NoOpListener implements MetadataLogListener {
-
-        @Override
-        public void onMetadataChanged(ClusterMetadata state) {}
-
-        @Override
-        public void recordEvent(Enum<?> event) {}
-
-        @Override
-        public void onUndecodable(String reason) {}
-    }
-
     private Node createNode() {
         Ring ring = Ring.initial(List.of(Member.of(SELF), member("n2"), member("n3")), 8);
         FakeEnvironment environment =
@@ -97,7 +84,7 @@ class VoterRollbackTest {
                 NodeSettings.DEFAULT,
                 List.of(new ShardDependencies(environment, environment, engine, _ -> {})),
                 log,
-                TestRuns.first(99, environment));
+                TestNodes.firstRun(99, environment));
     }
 
     private static Member member(String name) {

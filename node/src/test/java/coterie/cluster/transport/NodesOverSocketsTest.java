@@ -13,13 +13,16 @@ import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.environment.Environment;
 import coterie.cluster.environment.ShardDependencies;
+import coterie.cluster.membership.log.MetadataLog;
+import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.settings.NodeSettings;
 import coterie.cluster.testkit.TestMetadata;
 import coterie.cluster.transport.status.PeerStatus;
 import coterie.node.Node;
 import coterie.node.PeerProtocols;
-import coterie.node.testkit.TestRuns;
+import coterie.node.testkit.TestNodes;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -73,14 +76,11 @@ class NodesOverSocketsTest {
                             Await.next(engines),
                             event -> {}));
         }
-        Node node =
-                new Node(
-                        self,
-                        TestMetadata.of(RING),
-                        NodeSettings.DEFAULT,
-                        parts,
-                        null,
-                        TestRuns.first(++runs, parts.getFirst().environment()));
+        Environment environment = parts.getFirst().environment();
+        ClusterMetadata metadata = TestMetadata.of(RING);
+        MetadataLog log = TestNodes.log(self, metadata, environment);
+        var run = TestNodes.firstRun(++runs, environment);
+        Node node = new Node(self, metadata, NodeSettings.DEFAULT, parts, log, run);
         fixture.start(transport, node.peerListener());
         node.start();
         return new StartedNode(node, transport);

@@ -14,7 +14,7 @@ import coterie.cluster.settings.RepairSettings;
 import coterie.cluster.shard.ShardContext;
 import coterie.node.Node;
 import coterie.node.testkit.ScriptedCluster;
-import coterie.node.testkit.TestRuns;
+import coterie.node.testkit.TestNodes;
 import coterie.replication.LoneShard;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -247,8 +247,9 @@ class OutageTest {
                         context.rings().metadata(),
                         context.settings(),
                         List.of(dependencies),
-                        null,
-                        TestRuns.first(1, context.environment()));
+                        TestNodes.log(
+                                context.self(), context.rings().metadata(), context.environment()),
+                        TestNodes.firstRun(1, context.environment()));
 
         assertThat(node.areHintsEnabled()).isEqualTo(isEnabled);
     }

@@ -244,12 +244,12 @@ class LegacyLossesTest extends LossScenario {
     void raiseOfNWaitsUntilALostRangeIsInTheLog() {
         plant(Stored.RANGE, 1);
         beginRaiseOfN();
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
 
         migrate();
 
         assertThat(mayEndChangeOfN()).isFalse();
-        cluster.setHasLeader(true);
+        cluster.setCanCommit(true);
         assertThat(mayEndChangeOfN()).isTrue();
     }
 
@@ -257,13 +257,13 @@ class LegacyLossesTest extends LossScenario {
     void ringChangeWaitsUntilALostRangeIsInTheLog() {
         plant(Stored.RANGE, 1);
         beginReplacement(owner, false);
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
 
         migrate();
         runTransfers();
 
         assertThat(cluster.fetchesLeft()).isPositive();
-        cluster.setHasLeader(true);
+        cluster.setCanCommit(true);
         finishRingChange();
         assertThat(cluster.metadata().losses().lostN(partition)).isOne();
     }

@@ -252,11 +252,12 @@ abstract class LossScenario {
 
     boolean mayEndChangeOfN() {
         cluster.advanceMillis(15_000);
+        long checkId = cluster.metadata().bucket("b@").quorumChange().checkId();
         cluster.node(owner)
                 .peerListener()
                 .onMessage(
                         ScriptedCluster.id(nodes.getLast()),
-                        new IsCopied(0, cluster.membership().epoch(), partition, "b@", 0));
+                        new IsCopied(0, cluster.membership().epoch(), partition, "b@", checkId));
         cluster.advanceMillis(10);
         return cluster.sentBy(owner, IsCopied.Copied.class).getLast().isCopied();
     }

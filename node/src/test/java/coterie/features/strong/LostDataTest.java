@@ -417,7 +417,7 @@ class LostDataTest extends LossScenario {
 
     @Test
     void mapDoesNotBeginAgainBeforeItsDamageIsReported() {
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
         loseShards(3);
 
         assertThat(increment()).isEqualTo("undecided");

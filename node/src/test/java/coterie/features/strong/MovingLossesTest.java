@@ -124,20 +124,20 @@ class MovingLossesTest extends LossScenario {
     void withoutALeaderNoDestroyedKeyIsAbsentAndNoComparisonSucceeds() {
         setN("b@", 2, true);
         put(KEY, VALUE, 2, Quorum.Kind.STRICT);
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
 
         loseShards(2);
 
         assertThat(getSloppy(2)).isEqualTo("undecided");
         assertThat(cluster.node(owner).isVerified()).isFalse();
-        cluster.setHasLeader(true);
+        cluster.setCanCommit(true);
         cluster.advanceMillis(15_000);
         assertThat(getSloppy(2)).isEqualTo("lost");
     }
 
     @Test
     void wholeReplicaShowsThatAKeyIsAbsentFromADamagedOne() {
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
         loseShards(2);
         coordinator = owner;
 
@@ -211,10 +211,10 @@ class MovingLossesTest extends LossScenario {
         cluster.wipe(second);
         loseShards(1);
 
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
         cluster.start(second);
         cluster.advanceMillis(15_000);
-        cluster.setHasLeader(true);
+        cluster.setCanCommit(true);
         cluster.advanceMillis(15_000);
 
         assertThat(getSloppy(2)).isEqualTo("lost");
@@ -292,12 +292,12 @@ class MovingLossesTest extends LossScenario {
 
     @Test
     void acceptanceDoesNotOvertakeTheReportOfALoss() throws IOException {
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
         lose("range", 1);
         assertThat(status().lost().partitions()).contains(partition.value());
 
         assertThat(requestAcceptance()).isEqualTo(LossAcceptance.Result.RANGES_REMAIN);
-        cluster.setHasLeader(true);
+        cluster.setCanCommit(true);
         cluster.advanceMillis(15_000);
         assertThat(getSloppy(1)).isEqualTo("lost");
         acceptLoss();
@@ -306,7 +306,7 @@ class MovingLossesTest extends LossScenario {
     @Test
     void acceptanceWithoutALeaderSaysThatTheRangesRemain() throws IOException {
         lose("range", 3);
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
 
         assertThat(requestAcceptance()).isEqualTo(LossAcceptance.Result.RANGES_REMAIN);
         assertThat(getSloppy(3)).isEqualTo("lost");

@@ -2,11 +2,12 @@ package coterie.node.testkit;
 
 import static coterie.cluster.testkit.TestRings.ringOf;
 
+import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.environment.Event;
 import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.membership.DiskRegistry;
-import coterie.cluster.membership.log.ProposalResult;
 import coterie.cluster.message.Message;
+import coterie.cluster.message.RingReport;
 import coterie.cluster.message.TransferStatus;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.ClusterVersion;
@@ -19,6 +20,7 @@ import coterie.cluster.settings.RepairSettings;
 import coterie.cluster.settings.RingSettings;
 import coterie.cluster.status.Health;
 import coterie.cluster.testkit.FakeEnvironment;
+import coterie.cluster.testkit.InstantLog;
 import coterie.cluster.testkit.Network;
 import coterie.cluster.testkit.SentMessages;
 import coterie.features.strong.StrongShard;
@@ -34,7 +36,6 @@ import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
-import coterie.ring.RingChangeResult;
 import coterie.storage.StorageEngine;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
@@ -64,8 +65,8 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
- * A test cluster of real single-shard nodes in virtual time. It has no voters and no leader; the
- * test drives each step of a ring change itself.
+ * A test cluster of real single-shard nodes in virtual time. Its metadata log is an {@link
+ * InstantLog}, so the test drives each step of a ring change itself.
  *
  * <p>A message takes 1 ms and a sync 2 ms.
  */
@@ -90,9 +91,10 @@ public final class ScriptedCluster {
     private BiPredicate<NodeId, Message> messageFilter = (_, _) -> true;
     private StorageSettings storage =
             StorageSettings.defaults(1).withReserveBytes(0).withMaxHintBytes(1 << 20);
-    private ClusterMetadata metadata;
-    private boolean hasLeader = true;
+    private InstantLog log;
+    private boolean canCommit = true;
     private int readCheckPercent;
+    private long lastCheckId;
 
     /** Creates and starts the nodes, which are named n1, n2 and so on. */
     public ScriptedCluster(int nodes, int partitions) {
@@ -115,7 +117,7 @@ public final class ScriptedCluster {
             Ring ring, ClusterVersion version, boolean hasAntiEntropy, long budgetBytesPerSecond) {
         this.hasAntiEntropy = hasAntiEntropy;
         this.budgetBytesPerSecond = budgetBytesPerSecond;
-        metadata = ClusterMetadata.initial(ring).upgradedTo(version);
+        log = new InstantLog(ClusterMetadata.initial(ring).upgradedTo(version), this::canCommit);
         ring.members().forEach(member -> start(member.id().value()));
     }
 
@@ -160,12 +162,12 @@ public final class ScriptedCluster {
             node =
                     new Node(
                             self,
-                            metadata,
+                            metadata(),
                             settings,
                             List.of(
                                     new ShardDependencies(
                                             environment, environment, shard.engine(), events::add)),
-                            null,
+                            log.open(self, environment),
                             new RollbackInputs(
                                     environment.random().nextLong(),
                                     runHistoryOf(self),
@@ -184,6 +186,10 @@ public final class ScriptedCluster {
 
         private void send(NodeId to, Message message) {
             if (isolated.contains(self) || isolated.contains(to)) {
+                return;
+            }
+            if (message instanceof RingReport report) {
+                node.peerListener().onMessage(to, log.replyTo(report));
                 return;
             }
             sentMessages.add(self, to, message);
@@ -218,28 +224,17 @@ public final class ScriptedCluster {
         RunningNode running = new RunningNode(id(name));
         runningNodes.values().forEach(other -> other.node.peerListener().onConnected(id(name)));
         runningNodes.put(id(name), running);
-        running.node.decideProposalsWith(command -> decide(id(name), command));
+
         running.node.start();
     }
 
-    /** Commits a node's own proposals at once, if the metadata log could commit them. */
-    private ProposalResult decide(NodeId proposer, Command command) {
-        if (!hasLeader || isolated.contains(proposer)) {
-            return new ProposalResult.NotCommitted("there is no leader");
-        }
-        if (metadata.needsMigration()) {
-            return new ProposalResult.NotCommitted("the cluster does not serve yet");
-        }
-        RingChangeResult.Rejected rejection = metadata.apply(command).rejection();
-        if (rejection != null) {
-            return new ProposalResult.Rejected(rejection);
-        }
-        applyMetadata(command);
-        return new ProposalResult.Committed(metadata);
+    private boolean canCommit(NodeId proposer) {
+        return canCommit && !isolated.contains(proposer);
     }
 
-    public void setHasLeader(boolean hasLeader) {
-        this.hasLeader = hasLeader;
+    /** Sets whether the log commits the nodes' own proposals. Leases are granted either way. */
+    public void setCanCommit(boolean canCommit) {
+        this.canCommit = canCommit;
     }
 
     /**
@@ -375,6 +370,10 @@ public final class ScriptedCluster {
         return runningNode(name).shard;
     }
 
+    public long nanos() {
+        return time.nanos();
+    }
+
     public void advanceMillis(long millis) {
         time.advanceMillis(millis);
     }
@@ -436,12 +435,21 @@ public final class ScriptedCluster {
 
     /** Applies a command to the cluster metadata, and passes the result to all running nodes. */
     public void applyMetadata(Command command) {
-        CommandResult applied = StoredMetadata.apply(metadata, command);
+        CommandResult applied = StoredMetadata.apply(metadata(), command);
         if (applied.rejection() != null) {
             throw new IllegalArgumentException(command + ": " + applied.rejection());
         }
-        metadata = applied.state();
-        runningNodes.values().forEach(running -> running.node.adopt(metadata));
+        log.commit(command);
+        if (!metadata().needsMigration()) {
+            metadata().buckets().changing().forEach(this::beginCheck);
+        }
+    }
+
+    /** Gives a change of n or w its id, as a leader would. Until then, no copy is final. */
+    private void beginCheck(String bucket, BucketProperties properties) {
+        if (properties.quorumChange().checkId() == 0) {
+            log.commit(new Command.BeginQuorumCheck(bucket, ++lastCheckId));
+        }
     }
 
     /** Replaces the metadata, which no running node could follow. */
@@ -449,7 +457,7 @@ public final class ScriptedCluster {
         if (!runningNodes.isEmpty()) {
             throw new IllegalStateException(runningNodes.keySet() + " are running");
         }
-        metadata = replacement;
+        log = new InstantLog(replacement, this::canCommit);
     }
 
     /** Makes the upgrade final, whether or not hints remain. */
@@ -498,11 +506,11 @@ public final class ScriptedCluster {
     }
 
     public ClusterMetadata metadata() {
-        return metadata;
+        return log.state();
     }
 
     public Membership membership() {
-        return metadata.membership();
+        return metadata().membership();
     }
 
     public TransferStatus transferStatus(String name) {

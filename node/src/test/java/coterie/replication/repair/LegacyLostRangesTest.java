@@ -166,7 +166,7 @@ class LegacyLostRangesTest {
     @Test
     void rangeOfASingleNodeIsLostAtOnce() {
         ScriptedCluster cluster = new ScriptedCluster(1, 8, ClusterVersion.PREVIOUS);
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
         cluster.advanceMillis(100);
         cluster.engine("n1")
                 .updatePendingRepairs(

@@ -219,7 +219,7 @@ class MissedChangeTest {
     @Test
     void comparisonFromBeforeTheLastHandoverDoesNotCount() {
         finishWithoutAbsentMember();
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
         cluster.start(absent.value());
         confirmDrops();
         // The member has compared its partitions, and keeps trying to report that.
@@ -236,7 +236,7 @@ class MissedChangeTest {
         cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest));
         List.copyOf(cluster.membership().pendingDrops().keySet())
                 .forEach(member -> cluster.confirmDropped(member.value()));
-        cluster.setHasLeader(true);
+        cluster.setCanCommit(true);
         cluster.advanceMillis(10_000);
 
         assertThat(cluster.membership().missedChanges().uncomparedOn(absent)).isNotEmpty();
@@ -245,7 +245,7 @@ class MissedChangeTest {
     @Test
     void strictReadFailsUntilTheMemberHasCaughtUpDespiteACrash() {
         finishWithoutAbsentMember();
-        cluster.setHasLeader(false);
+        cluster.setCanCommit(false);
         cluster.start(absent.value());
         cluster.advanceMillis(20);
         cluster.crash(absent.value());
@@ -258,7 +258,7 @@ class MissedChangeTest {
                 .asString()
                 .contains("without [" + absent + "]");
 
-        cluster.setHasLeader(true);
+        cluster.setCanCommit(true);
         confirmDrops();
         cluster.advanceMillis(10_000);
 

@@ -12,11 +12,11 @@ import coterie.replication.ShardFixture;
 import coterie.replication.replica.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.update.Merge;
 import coterie.storage.update.Slot;
 import coterie.storage.update.StoreHint;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -63,16 +63,20 @@ class ReplicaCountRaiserTest {
                                 BucketProperties.Conflict.SIBLINGS)));
     }
 
-    /** Returns whether the bucket is reported as copied within the time. */
+    /** Returns whether the first replica confirms the copy within the time. */
     private boolean becomesCopied(int millis) {
-        List<Boolean> reports = new ArrayList<>();
-        do {
-            cluster.node(first)
-                    .repair()
-                    .reportUncopied(uncopied -> reports.add(uncopied.isEmpty()));
+        long checkId = cluster.metadata().bucket("b").quorumChange().checkId();
+        var query = new IsCopied(0, cluster.membership().epoch(), PartitionId.of(0), "b", checkId);
+        for (int i = 0; i < millis; i++) {
+            cluster.clearSentMessages();
+            cluster.node(first).peerListener().onMessage(replicas.getLast(), query);
             cluster.advanceMillis(1);
-        } while (!reports.getLast() && reports.size() < millis);
-        return reports.getLast();
+            if (cluster.sentBy(first, IsCopied.Copied.class).stream()
+                    .anyMatch(IsCopied.Copied::isCopied)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void assertCopiedAsSoonAsReported(List<Key> keys) {

@@ -127,7 +127,7 @@ public final class Machine {
 
     /** Whether the machine has no cluster metadata, and must join before it can start. */
     private boolean needsToJoin() {
-        return metadataLogDisk == null && cluster.scenario().churn().hasMetadataLog();
+        return metadataLogDisk == null && cluster.scenario().churn().hasConsensus();
     }
 
     /** Whether the machine is in use and has an acceptor with this incarnation. */

@@ -8,7 +8,8 @@ import java.util.SplittableRandom;
 /**
  * The parameters of the membership changes in a run.
  *
- * @param hasMetadataLog whether the nodes run a metadata log; if not, they need no leases
+ * @param hasConsensus whether the nodes store and replicate the metadata log; if not, they share an
+ *     {@code InstantLog}
  * @param isRingFixed whether neither the operator nor a test changes the ring
  * @param ringChangeCount the number of ring changes, requested one after another
  * @param maxMembers the maximum number of members at one time
@@ -22,7 +23,7 @@ import java.util.SplittableRandom;
  * @param versions the cluster version, and whether it changes
  */
 public record MembershipChurn(
-        boolean hasMetadataLog,
+        boolean hasConsensus,
         boolean isRingFixed,
         int ringChangeCount,
         int maxMembers,
@@ -40,7 +41,7 @@ public record MembershipChurn(
     /** Short leases, so that a script need not wait long for one to expire. */
     static final RingSettings SHORT_LEASES = new RingSettings(2_000 * Scenario.MILLIS, 3);
 
-    /** A fixed ring, without a metadata log. */
+    /** A fixed ring, without consensus. */
     public static final MembershipChurn NONE =
             new MembershipChurn(
                     false,
@@ -55,12 +56,12 @@ public record MembershipChurn(
                     LogProtocol.PAXOS,
                     VersionPlan.LATEST);
 
-    /** The nodes run a metadata log, but the ring changes only when a test requests it. */
+    /** The nodes run consensus, but the ring changes only when a test requests it. */
     static MembershipChurn onDemand(RingSettings settings, int maxDriftPpm) {
         return withoutRandomChanges(false, settings, maxDriftPpm, VersionPlan.LATEST);
     }
 
-    /** A fixed ring, with a metadata log and the default leases. */
+    /** A fixed ring, with consensus and the default leases. */
     static MembershipChurn fixedRing(VersionPlan versions) {
         return withoutRandomChanges(true, RingSettings.DEFAULT, MAX_DRIFT_PPM, versions);
     }

@@ -152,7 +152,7 @@ public record Scenario(
         }
         // A long run gives tombstones time to be purged, and hints time to expire.
         boolean isLongRun = random.nextInt(5) == 0;
-        Scenario withoutLog =
+        Scenario withoutConsensus =
                 new Scenario(
                         seed,
                         ring(members, partitions, random),
@@ -170,16 +170,16 @@ public record Scenario(
                         drawRepairConfig(random),
                         MembershipChurn.NONE,
                         fault);
-        // Only nodes without a log can be rolled back unnoticed, because Paxos relies on its
+        // Only nodes without consensus can be rolled back unnoticed, because Paxos relies on its
         // promises.
         VersionPlan versions = VersionPlan.of(seed);
         boolean hasUnnoticedRollbacks =
                 versions.equals(VersionPlan.LATEST)
-                        && withoutLog.nodeFailures.wipeIntervalNanos() > 0
+                        && withoutConsensus.nodeFailures.wipeIntervalNanos() > 0
                         && random.nextBoolean();
         return hasUnnoticedRollbacks
-                ? withoutLog
-                : withoutLog.with(MembershipChurn.fixedRing(versions));
+                ? withoutConsensus
+                : withoutConsensus.with(MembershipChurn.fixedRing(versions));
     }
 
     /**

@@ -11,6 +11,7 @@ import coterie.cluster.metadata.MemberAddress;
 import coterie.cluster.migration.StoredMetadata;
 import coterie.cluster.status.Losses;
 import coterie.cluster.testkit.ClockDrift;
+import coterie.cluster.testkit.InstantLog;
 import coterie.cluster.testkit.Network;
 import coterie.consensus.Snapshot;
 import coterie.node.NodeRepair;
@@ -72,6 +73,7 @@ public final class SimulatedCluster {
     private final HintChecker hintChecker = new HintChecker(this);
     private final MetadataLogChecker metadataChecker;
     private final SimulatedLogProtocol logProtocol;
+    private final InstantLog instantLog;
     private final JoinSimulator joinSimulator;
     private final List<Consumer<NodeId>> dotListeners = new ArrayList<>();
     private final Map<Event, Integer> eventCounts = new EnumMap<>(Event.class);
@@ -122,11 +124,12 @@ public final class SimulatedCluster {
         int voters = scenario.churn().maxVoters();
         Snapshot initialSnapshot = BootstrapSnapshot.snapshot(initial, voters);
         this.logProtocol = new SimulatedLogProtocol(scenario.churn().logProtocol());
+        this.instantLog = new InstantLog(initial, _ -> true);
         this.metadataChecker =
                 new MetadataLogChecker(violations, initial, initialSnapshot.voters());
         recordRegions(initial.membership());
         metadataChecker.addEpochListener(this::recordRegions);
-        if (scenario.churn().hasMetadataLog()) {
+        if (scenario.churn().hasConsensus()) {
             for (NodeId node : nodes) {
                 machine(node).setMetadataLogDisk(logProtocol.createDisk(initialSnapshot, random));
             }
@@ -171,6 +174,11 @@ public final class SimulatedCluster {
         exitDelayNanos = nanos;
     }
 
+    /** The metadata log of a run without consensus. No network fault separates a node from it. */
+    InstantLog instantLog() {
+        return instantLog;
+    }
+
     /** Also knows former members. */
     public String regionOf(NodeId node) {
         return regions.getOrDefault(node, Member.HOME_REGION);
@@ -196,9 +204,7 @@ public final class SimulatedCluster {
     public Machine addMachine(NodeId id, int shards, SplittableRandom random) {
         MembershipChurn churn = scenario.churn();
         ClockDrift clock =
-                churn.hasMetadataLog()
-                        ? new ClockDrift(churn.drawDriftPpm(random))
-                        : ClockDrift.NONE;
+                churn.hasConsensus() ? new ClockDrift(churn.drawDriftPpm(random)) : ClockDrift.NONE;
         Machine machine = new Machine(this, id, shards, random, clock);
         machines.put(id, machine);
         return machine;
@@ -319,15 +325,15 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Whether a majority of the voters can vote without this machine. Always true if there is no
-     * metadata log.
+     * Whether a majority of the voters can vote without this machine. Always true without
+     * consensus.
      */
     public boolean hasMajorityWithout(Machine victim) {
         return hasMajorityWithout(List.of(victim));
     }
 
     public boolean hasMajorityWithout(List<Machine> victims) {
-        if (!scenario.churn().hasMetadataLog()) {
+        if (!scenario.churn().hasConsensus()) {
             return true;
         }
         SortedMap<NodeId, Long> voters = metadataChecker.voters().incarnations();

@@ -11,7 +11,7 @@ import coterie.cluster.message.ConsensusMessage;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.MessageCodec;
 import coterie.cluster.message.PeerRequest;
-import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.message.RingReport;
 import coterie.cluster.settings.NodeSettings;
 import coterie.cluster.settings.RingSettings;
 import coterie.cluster.status.Freshness;
@@ -84,16 +84,15 @@ public final class SimulatedProcess {
                                 leaseNanos(), Math.max(3, cluster.scenario().churn().maxVoters())),
                         cluster.observer().wantsReadChecks() ? 100 : 0);
         this.metadataLog = openMetadataLog(shardDependencies.getFirst(), random);
-        SimulatedMetadataLog simulatedLog = metadataLog;
-        ClusterMetadata metadata =
-                simulatedLog == null
-                        ? cluster.metadataChecker().latestMetadata()
-                        : simulatedLog.state();
-        MetadataLog log = simulatedLog == null ? null : simulatedLog.metadataLog();
+        MetadataLog log =
+                metadataLog == null
+                        ? cluster.instantLog()
+                                .open(machine.id(), shardDependencies.getFirst().environment())
+                        : metadataLog.metadataLog();
         this.node =
                 new Node(
                         machine.id(),
-                        metadata,
+                        log.learnedState(),
                         settings,
                         shardDependencies,
                         log,
@@ -109,7 +108,7 @@ public final class SimulatedProcess {
                         machine::onRefusedForMissedPurge,
                         () -> runIfAlive(machine::retire));
         this.peerListener =
-                log == null
+                metadataLog == null
                         ? node.peerListener()
                         : new RemovalGuard(
                                 node,
@@ -243,6 +242,12 @@ public final class SimulatedProcess {
     /** Encodes the message and hands it to the network. */
     void send(NodeId to, Message message) {
         if (!alive) {
+            return;
+        }
+        if (metadataLog == null && message instanceof RingReport report) {
+            Message grant = cluster.instantLog().replyTo(report);
+            cluster.scheduler()
+                    .after(LOOPBACK_DELAY_NANOS, self() + " lease", () -> deliver(to, grant));
             return;
         }
         Message afterRingFaults = faults.ringFaults().alterOutgoing(to, maybeFuzz(message));

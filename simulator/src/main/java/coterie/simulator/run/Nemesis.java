@@ -142,7 +142,7 @@ final class Nemesis {
             return; // some workloads of such runs restore disks themselves
         }
         Machine machine =
-                churn.hasMetadataLog()
+                churn.hasConsensus()
                         ? rollbacks.backUpOrRestoreIfDetectable()
                         : rollbacks.backUpOrRestore();
         if (machine != null) {

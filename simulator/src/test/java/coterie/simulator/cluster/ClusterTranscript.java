@@ -6,6 +6,7 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.Message;
+import coterie.cluster.metadata.Command;
 import coterie.cluster.testkit.Network;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -100,6 +101,10 @@ final class ClusterTranscript {
     /** Like {@link #startRecording}, but omits messages about partitions other than the key's. */
     void startRecordingKeyPartition() {
         recorder.start(cluster.scenario().ring().partitioner().of(key));
+    }
+
+    void commit(Command command) {
+        cluster.instantLog().commit(command);
     }
 
     void advanceMillis(long millis) {

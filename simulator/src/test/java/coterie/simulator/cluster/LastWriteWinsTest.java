@@ -10,7 +10,6 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.ring.NodeId;
 import coterie.ring.property.Property;
@@ -59,13 +58,7 @@ class LastWriteWinsTest {
                         ReplicaCount.Symbolic.QUORUM,
                         Quorum.Kind.STRICT,
                         conflict);
-        String bucket = cluster.key().bucket();
-        for (String node : List.of("n1", "n2", "n3", "n4")) {
-            ClusterMetadata metadata = cluster.process(node).node().metadata();
-            cluster.process(node)
-                    .node()
-                    .adopt(metadata.apply(new Command.SetBucket(bucket, properties)).state());
-        }
+        cluster.commit(new Command.SetBucket(cluster.key().bucket(), properties));
     }
 
     private ClientContext put(String node, String value, ClientContext clientContext, int w) {
@@ -258,20 +251,16 @@ class LastWriteWinsTest {
         write("n4", NamedValues.create("first", 0), ClientContext.NONE, 2, Quorum.Kind.SLOPPY);
         cluster.isolate("n4");
         cluster.settle();
-        copyMetadataTo("n5");
+
         write("n5", NamedValues.create("second", 0), ClientContext.NONE, 1, Quorum.Kind.SLOPPY);
         assertThat(names(readReplica("n5").siblings())).isEqualTo("second");
 
         cluster.healNetwork();
         REPLICAS.forEach(cluster::start);
         cluster.advanceMillis(20_000);
-        REPLICAS.forEach(this::copyMetadataTo);
+
         read("n1", 3);
         assertThat(names(read("n2", 2).siblings())).isEqualTo("second");
-    }
-
-    private void copyMetadataTo(String node) {
-        cluster.process(node).node().adopt(cluster.process("n4").node().metadata());
     }
 
     /** A write gets a later timestamp than the values that it supersedes. */

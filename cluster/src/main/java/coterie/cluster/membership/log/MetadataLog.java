@@ -81,7 +81,7 @@ public final class MetadataLog {
     private long confirmedNanos;
     private volatile @Nullable ClusterMetadata unstorableMetadata;
     private volatile boolean hasStoppedLearning;
-    private volatile MetadataLogView view = MetadataLogView.EMPTY;
+    private volatile MetadataLogView view = new MetadataLogView(null, List.of());
     private volatile @Nullable ClusterMetadata publishedMetadata;
 
     /** The listener of a pending proposal, and the timer that ends its wait if the disk hangs. */

@@ -12,9 +12,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record MetadataLogView(@Nullable NodeId leader, List<NodeId> voters) {
 
-    /** No leader or voters are known. */
-    public static final MetadataLogView EMPTY = new MetadataLogView(null, List.of());
-
     public MetadataLogView {
         voters = List.copyOf(voters);
     }
