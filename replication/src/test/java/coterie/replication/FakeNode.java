@@ -13,12 +13,24 @@ import coterie.cluster.settings.NodeSettings;
 import coterie.cluster.status.Health;
 import coterie.ring.NodeId;
 import coterie.storage.memory.NodeMemory;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A node of one shard that has a lease, sees only healthy members, and can commit nothing. */
-record FakeNode(NodeId self, Environment environment, NodeMemory memory, ClusterClock clock)
+/**
+ * A node of one shard that can commit nothing. It has a lease and sees only healthy members, until
+ * a test changes that.
+ */
+public record FakeNode(
+        NodeId self,
+        Environment environment,
+        NodeMemory memory,
+        ClusterClock clock,
+        AtomicBoolean hasLease,
+        Map<NodeId, Health> health)
         implements NodePort, RollbackWitnesses {
 
     FakeNode(NodeId self, Environment environment, NodeSettings settings) {
@@ -26,7 +38,9 @@ record FakeNode(NodeId self, Environment environment, NodeMemory memory, Cluster
                 self,
                 environment,
                 new NodeMemory(settings.maxRecordMemoryBytes()),
-                new ClusterClock(environment));
+                new ClusterClock(environment),
+                new AtomicBoolean(true),
+                new HashMap<>());
     }
 
     @Override
@@ -41,12 +55,12 @@ record FakeNode(NodeId self, Environment environment, NodeMemory memory, Cluster
 
     @Override
     public Health routingHealthOf(NodeId member) {
-        return Health.HEALTHY;
+        return health.getOrDefault(member, Health.HEALTHY);
     }
 
     @Override
     public boolean mayServeStrict(long nowNanos) {
-        return true;
+        return hasLease.get();
     }
 
     @Override

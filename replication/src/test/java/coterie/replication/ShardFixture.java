@@ -1,5 +1,7 @@
 package coterie.replication;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
+
 import coterie.cluster.api.GetRequest;
 import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.ReadOutcome;
@@ -7,7 +9,6 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.environment.BackgroundBudget;
 import coterie.cluster.environment.Event;
-import coterie.cluster.environment.NodePort;
 import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.message.Message;
 import coterie.cluster.message.PeerReply;
@@ -58,6 +59,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -91,6 +93,8 @@ public final class ShardFixture {
     private final List<FakeEnvironment> environments = new ArrayList<>();
     private MessageRewriter n2Rewriter = message -> message;
     private Predicate<String> isEngineCallAccepted = _ -> true;
+    private String heldEngineMethod = "";
+    private final List<Callable<?>> heldEngineCalls = new ArrayList<>();
     private long n2DelayNanos;
     private FixtureNode n1;
     private FixtureNode n2;
@@ -102,7 +106,7 @@ public final class ShardFixture {
     }
 
     /** The shard under test, and its node's services. */
-    public record FixtureNode(NodePort node, OrdinaryShard shard, StorageEngine engine) {
+    public record FixtureNode(FakeNode node, OrdinaryShard shard, StorageEngine engine) {
 
         /** Makes the shard use this metadata from now on. */
         public void adopt(ClusterMetadata metadata) {
@@ -185,7 +189,7 @@ public final class ShardFixture {
                         environment,
                         index == 0 ? withCallFilter(engine) : engine,
                         events::add);
-        NodePort node = new FakeNode(self, environment, settings);
+        FakeNode node = new FakeNode(self, environment, settings);
         ShardContext context =
                 new ShardContext(
                         node,
@@ -235,6 +239,10 @@ public final class ShardFixture {
                         StorageEngine.class.getClassLoader(),
                         new Class<?>[] {StorageEngine.class},
                         (_, method, arguments) -> {
+                            if (method.getName().equals(heldEngineMethod)) {
+                                heldEngineCalls.add(() -> method.invoke(engine, arguments));
+                                return null;
+                            }
                             boolean isScan = method.getName().equals("scan");
                             if (isEngineCallAccepted.test(
                                     isScan
@@ -293,6 +301,18 @@ public final class ShardFixture {
      */
     public void setEngineCallFilter(Predicate<String> filter) {
         isEngineCallAccepted = filter;
+    }
+
+    /** Delays the calls of one method of n1's engine until {@link #releaseEngineCalls}. */
+    public void holdEngineCalls(String methodName) {
+        heldEngineMethod = methodName;
+    }
+
+    public void releaseEngineCalls() {
+        heldEngineMethod = "";
+        while (!heldEngineCalls.isEmpty()) {
+            assertThatCode(heldEngineCalls.removeFirst()::call).doesNotThrowAnyException();
+        }
     }
 
     public void advanceMillis(long millis) {

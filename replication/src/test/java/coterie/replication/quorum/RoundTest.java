@@ -6,8 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.Failure.ReplicaReport;
 import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.bucket.ExtraQuorum;
 import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.QuorumSpec;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import coterie.ring.Ring;
 import coterie.ring.Target;
 import coterie.ring.property.Property;
 import java.util.ArrayList;
@@ -15,7 +22,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RoundTest {
 
@@ -24,6 +34,10 @@ class RoundTest {
     private static final NodeId C = new NodeId("c");
     private static final NodeId D = new NodeId("d");
     private static final Target D_FOR_B = new Target(D, B);
+    private static final PreferenceList LIST =
+            Ring.initial(Stream.of(A, B, C, D).map(Member::of).toList(), 4)
+                    .preferenceList(new PartitionId(0), 3);
+    private static final ExtraQuorum ALL_FOUR = ExtraQuorum.expected(4, ReplicaCount.Symbolic.ALL);
 
     /** Returns a round with the primaries a, b and c. A sloppy quorum also has the fallback d. */
     private static Round roundWithThreePrimaries(int required, Quorum.Kind kind) {
@@ -225,5 +239,157 @@ class RoundTest {
         Quorum twoOfThree = new Quorum(3, 2, Quorum.Kind.STRICT);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new ReplicaSet(twoOfThree, List.of(A, B), List.of()));
+    }
+
+    /** Returns a strict round of a, b and c, which also expects these quorums. */
+    private static Round expecting(int required, ExtraQuorum... extras) {
+        return Round.of(
+                List.of(LIST),
+                new QuorumSpec(
+                        3,
+                        new ReplicaCount.Exactly(required),
+                        Quorum.Kind.STRICT,
+                        List.of(extras)));
+    }
+
+    private static Round with(Round round, ReplicaState state, NodeId... nodes) {
+        for (NodeId node : nodes) {
+            round.setState(Target.primary(node), state);
+        }
+        return round;
+    }
+
+    @Test
+    void requiredExtraQuorumDecidesTheProgressButAnExpectedOneDoesNot() {
+        Round required = with(expecting(2, ExtraQuorum.majorityOf(4)), ReplicaState.OK, A, B);
+        Round expected = with(expecting(2, ALL_FOUR), ReplicaState.OK, A, B);
+
+        assertThat(required.progress()).isEqualTo(QuorumProgress.PENDING);
+        assertThat(required.isJointQuorum()).isTrue();
+        assertThat(required.maxReplicaCount()).isEqualTo(4);
+        assertThat(required.hasEnoughPrimaries()).isTrue();
+        assertThat(required.areRequiredSetsCovered()).isFalse();
+        assertThat(required.quorumNotMet(Failure.Outcome.UNKNOWN).required()).isEqualTo(3);
+        assertThat(expected.progress()).isEqualTo(QuorumProgress.MET);
+        assertThat(expected.isJointQuorum()).isFalse();
+        assertThat(expected.areRequiredSetsCovered()).isTrue();
+    }
+
+    @Test
+    void everyRingNeedsItsQuorum() {
+        QuorumSpec one = new QuorumSpec(3, ReplicaCount.Symbolic.ONE, Quorum.Kind.STRICT);
+
+        assertThat(Round.of(List.of(LIST, LIST), one).isJointQuorum()).isTrue();
+        assertThat(expecting(2).hasEnoughPrimaries()).isFalse();
+    }
+
+    @Test
+    void expectedNodesAreThoseThatMayStillRespond() {
+        Round round = with(expecting(1, ALL_FOUR), ReplicaState.OK, A);
+        with(round, ReplicaState.TIMEOUT, B);
+        with(round, ReplicaState.PENDING, C);
+        assertThat(round.expectedNodes()).containsExactly(B, C, D);
+
+        assertThat(with(round, ReplicaState.FAILED, C).expectedNodes()).containsExactly(B, D);
+        assertThat(with(round, ReplicaState.OK, B, C, D).expectedNodes()).isEmpty();
+        assertThat(round.uncoveredSets()).isEmpty();
+    }
+
+    @Test
+    void unverifiedResponsesCoverAnExpectedQuorumButDoNotVerifyIt() {
+        Round round = with(expecting(1, ALL_FOUR), ReplicaState.UNVERIFIED, A, B, C, D);
+        assertThat(round.uncoveredSets()).isEmpty();
+        assertThat(with(round, ReplicaState.OK, D).hasVerifiedPrimaryInEachSet()).isFalse();
+        assertThat(with(round, ReplicaState.OK, A).hasVerifiedPrimaryInEachSet()).isTrue();
+
+        assertThat(round.lacksVerifiedExpectedQuorum()).isTrue();
+        assertThat(with(round, ReplicaState.OK, B, C).lacksVerifiedExpectedQuorum()).isFalse();
+    }
+
+    @Test
+    void incompleteReadReportsItsOwnQuorumBeforeTheFirstUnmetExpectedOne() {
+        ExtraQuorum first = ExtraQuorum.expected(1, ReplicaCount.Symbolic.ONE);
+        Round round = with(expecting(2, first, ALL_FOUR), ReplicaState.OK, A);
+        assertThat(round.incompleteRead(_ -> true).required()).isEqualTo(2);
+
+        with(round, ReplicaState.OK, B);
+
+        assertThat(round.incompleteRead(C::equals).replicas())
+                .extracting(ReplicaReport::state)
+                .containsExactly(
+                        ReplicaState.OK,
+                        ReplicaState.OK,
+                        ReplicaState.TIMEOUT,
+                        ReplicaState.UNREACHABLE);
+    }
+
+    @Test
+    void fullDisksAreBlamedOnlyIfTheyAlonePreventTheQuorum() {
+        Round round = with(with(strict(2), ReplicaState.FULL, A), ReplicaState.FAILED, B);
+
+        assertThat(round.notApplied()).isInstanceOf(Failure.QuorumNotMet.class);
+        assertThat(with(round, ReplicaState.FULL, C).notApplied())
+                .isEqualTo(Failure.StorageFull.FULL);
+    }
+
+    @Test
+    void replicaInAnotherRegionIsAwaitedButNeitherCountsNorHasOrIsAFallback() {
+        Round round = sloppy(3);
+        round.addRecipients(List.of(C, D));
+        assertThat(round.nextFallbackFor(A, _ -> true)).isNull();
+        assertThat(round.needsFallback(D)).isFalse();
+
+        with(with(round, ReplicaState.OK, A, B), ReplicaState.FAILED, C);
+        assertThat(with(round, ReplicaState.PENDING, D).isComplete()).isFalse();
+        assertThat(with(round, ReplicaState.TIMEOUT, D).isComplete()).isFalse();
+        assertThat(round.awaitedTargets()).containsExactly(Target.primary(D));
+        assertThat(with(round, ReplicaState.OK, D).isComplete()).isTrue();
+
+        assertThat(round.countedTargets()).containsExactly(Target.primary(A), Target.primary(B));
+        assertThat(round.recipients()).filteredOn(round::isPositionFilled).containsExactly(A, B, D);
+    }
+
+    @Test
+    void nodeWithoutAPositionIsNotAwaited() {
+        Round round = with(strict(2), ReplicaState.PENDING, A, D);
+
+        assertThat(round.awaitedTargets()).containsExactly(Target.primary(A));
+    }
+
+    @Test
+    void onlyAPositionWithoutAResponseOrARequestNeedsAFallback() {
+        Round round = with(with(sloppy(2), ReplicaState.UNVERIFIED, A), ReplicaState.PENDING, B);
+
+        assertThat(round.primariesNeedingFallback()).containsExactly(C);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void failedPositionReportsThePrimarysReason(boolean fallbackFailsFirst) {
+        Round round = sloppy(3).withState(D_FOR_B, ReplicaState.FULL);
+        with(round, ReplicaState.UNREACHABLE, B);
+        if (!fallbackFailsFirst) {
+            round.setState(D, ReplicaState.FULL);
+        }
+
+        assertThat(round.targetOf(D)).isEqualTo(D_FOR_B);
+        assertThat(round.quorumNotMet(Failure.Outcome.UNKNOWN).replicas())
+                .contains(new ReplicaReport(Target.primary(B), ReplicaState.UNREACHABLE));
+    }
+
+    @Test
+    void pendingFallbackIsReportedAsItsPrimary() {
+        Round round = sloppy(3).withState(D_FOR_B, ReplicaState.PENDING);
+
+        assertThat(round.quorumNotMet(Failure.Outcome.UNKNOWN).replicas())
+                .extracting(ReplicaReport::replica)
+                .allMatch(Target::isPrimary);
+    }
+
+    @Test
+    void strictReceiptOmitsUnverifiedResponses() {
+        Round round = with(with(strict(2), ReplicaState.UNVERIFIED, A), ReplicaState.OK, B);
+
+        assertThat(round.countedTargets()).containsExactly(Target.primary(B));
     }
 }

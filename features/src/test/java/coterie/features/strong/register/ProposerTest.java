@@ -178,4 +178,17 @@ class ProposerTest {
                 .isEqualTo(new AcceptorReply.Confirmation(false));
         assertThat(storedState().fencingToken()).isEqualTo(new FencingToken("lock", 5));
     }
+
+    @Test
+    void proposerWithoutALocalReplicaLearnsAnOmittedValueInPhase1() {
+        List<RegisterResult> outcomes = new ArrayList<>();
+        proposer.propose(write(1, Condition.Always.ALWAYS, outcomes));
+        replyToAll();
+        proposer.resume(proposer.suspend());
+
+        read(new FencingToken("lock", 5), outcomes);
+
+        assertThat(outcomes).endsWith(new RegisterResult.Found(storedState()));
+        assertThat(storedState().content()).isEqualTo(CONTENT);
+    }
 }
