@@ -486,6 +486,8 @@
                         </dependency>
                     </dependencies>
                     <configuration>
+                        <!-- .ci/run names one execution, and Maven also runs that goal in the modules below. -->
+                        <skip>true</skip>
                         <!-- Dropping one condition is subtler than negating it, which nearly any test detects. -->
                         <mutators>REMOVE_CONDITIONALS,VOID_METHOD_CALLS,TRUE_RETURNS</mutators>
                         <avoidCallsTo>org.slf4j,java.lang.System$Logger</avoidCallsTo>

@@ -53,4 +53,50 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <id>mutations</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.pitest</groupId>
+                        <artifactId>pitest-maven</artifactId>
+                        <executions>
+                            <execution>
+                                <id>acceptor</id>
+                                <configuration>
+                                    <skip>false</skip>
+                                    <targetClasses>*.register.Acceptor</targetClasses>
+                                    <targetTests>*.register.AcceptorTest,*.register.Proposer*Test</targetTests>
+                                    <mutationThreshold>90</mutationThreshold>
+                                    <reportsDirectory>target/mutations/acceptor</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>proposer</id>
+                                <configuration>
+                                    <skip>false</skip>
+                                    <targetClasses>*.register.Proposer,*.register.Proposer$*</targetClasses>
+                                    <targetTests>*.register.Proposer*Test</targetTests>
+                                    <mutationThreshold>90</mutationThreshold>
+                                    <reportsDirectory>target/mutations/proposer</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>proposals</id>
+                                <configuration>
+                                    <skip>false</skip>
+                                    <targetClasses>*.register.BatchResult,*.register.QuorumRead</targetClasses>
+                                    <targetTests>*.BatchResult*Test,*.register.IncrementTest,*.register.Proposer*Test,*.QuorumReadTest</targetTests>
+                                    <mutationThreshold>90</mutationThreshold>
+                                    <reportsDirectory>target/mutations/proposals</reportsDirectory>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+    </profiles>
 </project>

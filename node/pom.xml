@@ -80,43 +80,34 @@
                         <groupId>org.pitest</groupId>
                         <artifactId>pitest-maven</artifactId>
                         <configuration>
-                            <!-- The tests here run whole nodes, and so cover the modules below. -->
+                            <!-- These areas take their classes and further tests from the modules below. -->
                             <crossModule>true</crossModule>
                         </configuration>
                         <executions>
                             <execution>
                                 <id>rollback</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.rollback.*,*.ShardGroup</targetClasses>
-                                    <targetTests>*.rollback.*Test,*.*RollbackTest,*.RestoredDirectoryTest</targetTests>
+                                    <targetTests>*.rollback.*Test,*.*RollbackTest,*.RestoredDirectoryTest,*.MessageLayoutTest</targetTests>
                                     <mutationThreshold>70</mutationThreshold>
                                     <reportsDirectory>target/mutations/rollback</reportsDirectory>
                                 </configuration>
                             </execution>
                             <execution>
                                 <id>hints</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
-                                    <targetClasses>*.replication.hint.*</targetClasses>
-                                    <targetTests>*.replication.hint.*Test</targetTests>
+                                    <skip>false</skip>
+                                    <targetClasses>*.replication.hint.*,*.DroppedHintRepair</targetClasses>
+                                    <targetTests>*.replication.hint.*Test,*.DroppedHintRepairTest</targetTests>
                                     <mutationThreshold>82</mutationThreshold>
                                     <reportsDirectory>target/mutations/hints</reportsDirectory>
                                 </configuration>
                             </execution>
                             <execution>
                                 <id>purge</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.TombstoneCollector,*.purge.*Purge*</targetClasses>
                                     <targetTests>*.purge.Tombstone*Test,*.Purge*Test,*.OldestHintTest</targetTests>
                                     <mutationThreshold>75</mutationThreshold>
@@ -125,11 +116,8 @@
                             </execution>
                             <execution>
                                 <id>strong-sweep</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.strong.Sweep,*.WaitingTombstones</targetClasses>
                                     <!-- The tests of its comparisons are too slow to run for each mutant. -->
                                     <excludedMethods>*compare*,*Compare*,*maintain*</excludedMethods>
@@ -140,11 +128,8 @@
                             </execution>
                             <execution>
                                 <id>expiry</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.ExpiryLoop,*.RegisterExpiry</targetClasses>
                                     <targetTests>*.ExpiryLoopTest,*.RegisterExpiryTest,*.ReclaimRateTest</targetTests>
                                     <mutationThreshold>70</mutationThreshold>
@@ -153,11 +138,8 @@
                             </execution>
                             <execution>
                                 <id>folding</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.CounterCompactor,*.CounterCompactor$*</targetClasses>
                                     <targetTests>*.CounterCompactorTest</targetTests>
                                     <mutationThreshold>82</mutationThreshold>
@@ -166,11 +148,8 @@
                             </execution>
                             <execution>
                                 <id>losses</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.Claim*,*.ReplicaTrust,*.DamageReporter,*.RangeLosses,*.LostRange,*.MarkedLosses,*.CorruptRecords,*.LostKeys*,*.RecordRecovery*</targetClasses>
                                     <targetTests>*.replication.replica.*Test,*.ClaimTest,*.ReplicaTrustTest,*.*Lost*Test,*.*LossesTest,*.AntiEntropyTest</targetTests>
                                     <mutationThreshold>85</mutationThreshold>
@@ -179,11 +158,8 @@
                             </execution>
                             <execution>
                                 <id>quorum-changes</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.QuorumRules,*.ReadPolicy,*.bucket.QuorumChange,*.bucket.ExtraQuorum,*.api.PartialRead</targetClasses>
                                     <targetTests>*.QuorumRulesTest,*.ReadPolicyTest,*.OtherQuorumsTest,*.PartialReadTest,*.BucketCommandsTest</targetTests>
                                     <mutationThreshold>55</mutationThreshold>
@@ -192,11 +168,8 @@
                             </execution>
                             <execution>
                                 <id>acceptance</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.LossAcceptance,*.PeerShards,*.MemberDirectories</targetClasses>
                                     <targetTests>*.LossAcceptanceTest,*.MemberDirectoriesTest</targetTests>
                                     <mutationThreshold>85</mutationThreshold>
@@ -205,11 +178,8 @@
                             </execution>
                             <execution>
                                 <id>repair</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.AntiEntropy,*.RepairSession,*.KeyRepair</targetClasses>
                                     <!-- Bulk copying, rehashing and progress reports verify nothing. -->
                                     <excludedMethods>*rehash*,*Cop*,copy*,*Status*</excludedMethods>
@@ -220,11 +190,8 @@
                             </execution>
                             <execution>
                                 <id>safe</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.safety.*Safety,*.OrdinaryLag</targetClasses>
                                     <targetTests>*.safety.*Test,*.repair.*Lag*Test</targetTests>
                                     <mutationThreshold>94</mutationThreshold>
@@ -233,11 +200,8 @@
                             </execution>
                             <execution>
                                 <id>dispatch</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.WriteDispatch*</targetClasses>
                                     <targetTests>*.quorum.*Dispatch*Test,*.quorum.Write*Test</targetTests>
                                     <mutationThreshold>72</mutationThreshold>

@@ -67,15 +67,32 @@
                         <executions>
                             <execution>
                                 <id>salvage</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
                                 <configuration>
+                                    <skip>false</skip>
                                     <targetClasses>*.core.*Salvage*,*.IndexBuilder</targetClasses>
                                     <targetTests>*.core.*Salvage*Test</targetTests>
                                     <mutationThreshold>89</mutationThreshold>
                                     <reportsDirectory>target/mutations/salvage</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>siblings</id>
+                                <configuration>
+                                    <skip>false</skip>
+                                    <targetClasses>*.version.Siblings</targetClasses>
+                                    <targetTests>*.version.SiblingsTest,*.storage.MapExpiryTest</targetTests>
+                                    <mutationThreshold>90</mutationThreshold>
+                                    <reportsDirectory>target/mutations/siblings</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>commit-log</id>
+                                <configuration>
+                                    <skip>false</skip>
+                                    <targetClasses>*.log.CommitLog</targetClasses>
+                                    <targetTests>*.CommitLogRulesTest</targetTests>
+                                    <mutationThreshold>90</mutationThreshold>
+                                    <reportsDirectory>target/mutations/commit-log</reportsDirectory>
                                 </configuration>
                             </execution>
                         </executions>
