@@ -61,13 +61,15 @@
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <jackson.version>3.3.0</jackson.version>
         <!-- The version that lmdbjava uses, because its native library must match. -->
-        <jffi.version>1.3.14</jffi.version>
+        <jffi.version>1.4.7</jffi.version>
         <jmh.version>1.37</jmh.version>
         <google-java-format.version>2.0.0</google-java-format.version>
         <jspecify.version>1.0.1</jspecify.version>
         <juniversalchardet.version>2.5.2</juniversalchardet.version>
         <junit.version>6.1.3</junit.version>
-        <lmdbjava.version>0.9.3</lmdbjava.version>
+        <!-- Stay on 0.9: LMDB 1.0 cannot open these files, and storage reads their pages itself. -->
+        <lmdb.version>0.9.38-2</lmdb.version>
+        <lmdbjava.version>0.10.0</lmdbjava.version>
         <zstd.version>1.6.0-3</zstd.version>
         <logback.version>1.6.10</logback.version>
         <micrometer.version>1.18.1</micrometer.version>
@@ -365,6 +367,11 @@
                 <groupId>org.lmdbjava</groupId>
                 <artifactId>lmdbjava</artifactId>
                 <version>${lmdbjava.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.lmdbjava</groupId>
+                <artifactId>native</artifactId>
+                <version>${lmdb.version}</version>
             </dependency>
             <dependency>
                 <groupId>com.github.luben</groupId>

@@ -99,7 +99,6 @@ class ModulesTest {
                                         resideInAnyPackage(
                                                 "org.lmdbjava..",
                                                 "com.kenai.jffi..", // lmdbjava's native binding
-                                                "jnr.ffi..",
                                                 "com.github.luben.zstd..")))
                 .check(productionClasses);
     }

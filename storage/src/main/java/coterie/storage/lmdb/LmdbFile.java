@@ -45,24 +45,28 @@ record LmdbFile(
         DataFile data = null;
         try {
             env =
-                    Env.create(new UnpooledBuffers())
-                            .setMapSize(mapBytes)
-                            .setMaxDbs(MAX_TABLES)
-                            .setMaxReaders(maxReaders)
-                            .open(
-                                    directory.toFile(),
-                                    OwnerOnly.FILE_MODE,
-                                    EnvFlags.MDB_NOTLS,
-                                    EnvFlags.MDB_NORDAHEAD);
+                    Env.builder()
+                            .mapSize(mapBytes)
+                            .maxDbs(MAX_TABLES)
+                            .maxReaders(maxReaders)
+                            .filePermissions(OwnerOnly.FILE_MODE)
+                            .flags(EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD)
+                            .open(directory);
             LockFile.detach(directory);
             data = new DataFile(directory.resolve(LmdbTables.FILE_NAME));
             channel = FileChannel.open(directory.resolve(LmdbTables.FILE_NAME));
             Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
             for (ShardTable table : ShardTable.values()) {
-                tables.put(table, env.openDbi(table.tableName(), DbiFlags.MDB_CREATE));
+                tables.put(
+                        table,
+                        env.dbiBuilder()
+                                .name(table.tableName())
+                                .nativeComparator()
+                                .flags(DbiFlags.MDB_CREATE)
+                                .open());
             }
-            return new LmdbFile(
-                    env, channel, data, tables, env.openDbi((String) null), env.stat().pageSize);
+            Dbi<ByteBuffer> catalogue = env.dbiBuilder().unnamed().nativeComparator().open();
+            return new LmdbFile(env, channel, data, tables, catalogue, env.stat().pageSize);
         } catch (IOException | LmdbException e) {
             if (env != null) {
                 env.close();

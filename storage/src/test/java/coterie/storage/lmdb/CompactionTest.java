@@ -165,7 +165,7 @@ final class CompactionTest {
         int pageSizeOffset = 40;
         Path file = directory.resolve(LmdbTables.FILE_NAME);
         Files.delete(file);
-        Env.create(new UnpooledBuffers()).open(directory.toFile()).close();
+        Env.builder().open(directory).close();
         byte[] original = Files.readAllBytes(file);
         ByteBuffer pages = ByteBuffer.allocate(2 * pageBytes).order(ByteOrder.nativeOrder());
         for (int page = 0; page < 2; page++) {

@@ -1,7 +1,6 @@
 package coterie.storage.lmdb;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import coterie.ring.await.Await;
 import coterie.storage.core.runtime.StorageSettings;
 import coterie.storage.core.tables.SortedTables.Reader;
 import java.lang.management.BufferPoolMXBean;
@@ -24,17 +23,22 @@ class DirectBuffersTest {
         try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1));
                 ExecutorService reader = Executors.newSingleThreadExecutor()) {
             LmdbView view = tables.view(Reader.BACKGROUND);
-            int commitsWithNewBuffers = 0;
+            System.gc();
+            long before = directBuffers();
 
             for (int i = 0; i < COMMITS; i++) {
-                long before = directBuffers();
                 reader.submit(view::open).get();
                 tables.commit(_ -> {});
                 reader.submit(view::close).get();
-                commitsWithNewBuffers += directBuffers() > before ? 1 : 0;
             }
 
-            assertThat(commitsWithNewBuffers).isZero();
+            // Each thread pools a few dozen buffers. A leak would keep two for each commit.
+            Await.until(
+                    "the buffers of the commits are freed",
+                    () -> {
+                        System.gc();
+                        return directBuffers() - before < COMMITS / 2;
+                    });
         }
     }
 

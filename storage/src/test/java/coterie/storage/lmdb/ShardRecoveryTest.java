@@ -257,9 +257,12 @@ final class ShardRecoveryTest {
 
     @Test
     void aMarkThatIsLeftBesideAnOlderReleasesFileIsNamed() throws IOException {
-        try (Env<ByteBuffer> env =
-                Env.create().setMapSize(1 << 24).setMaxDbs(1).open(file("").toFile())) {
-            Dbi<ByteBuffer> checksums = env.openDbi(ShardTable.CHECKSUMS.tableName());
+        try (Env<ByteBuffer> env = Env.builder().mapSize(1 << 24).maxDbs(1).open(file(""))) {
+            Dbi<ByteBuffer> checksums =
+                    env.dbiBuilder()
+                            .name(ShardTable.CHECKSUMS.tableName())
+                            .nativeComparator()
+                            .open();
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
                 checksums.drop(transaction, true);
                 transaction.commit();

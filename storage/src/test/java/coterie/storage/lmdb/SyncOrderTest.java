@@ -11,14 +11,15 @@ import coterie.storage.lmdb.file.DirectorySpace;
 import coterie.storage.lmdb.file.DurableFile;
 import coterie.storage.lmdb.file.MarkFile;
 import coterie.storage.lmdb.file.ProbeFile;
+import coterie.storage.lmdb.page.MappedMemory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.lang.foreign.ValueLayout;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
-import jnr.ffi.Pointer;
 import org.assertj.core.api.ListAssert;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,11 +89,13 @@ final class SyncOrderTest {
         LmdbTables tables = LmdbTables.open(root, SETTINGS);
         // In struct MDB_env, the flags follow three file descriptors.
         LmdbFile file = (LmdbFile) field(tables, "file");
-        int flags = ((Pointer) field(file.env(), "ptr")).getInt(3L * Integer.BYTES);
+        int flags =
+                MappedMemory.range((long) field(file.env(), "ptr"), 4L * Integer.BYTES)
+                        .getAtIndex(ValueLayout.JAVA_INT, 3);
         tables.close();
 
         assertThat(EnvFlags.values())
-                .filteredOn(flag -> (flags & flag.getMask()) != 0)
+                .filteredOn(flag -> (flags & flag.mask()) != 0)
                 .containsOnly(EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
     }
 

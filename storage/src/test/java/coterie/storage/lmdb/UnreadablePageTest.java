@@ -184,13 +184,15 @@ final class UnreadablePageTest {
             Random random = new Random(1);
             TreeCursor.Residency loader = (address, bytes) -> setReadable(address, bytes, true);
             try (Env<ByteBuffer> env =
-                            Env.create()
-                                    .setMapSize(1 << 30)
-                                    .setMaxDbs(1)
-                                    .open(root.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NOSYNC);
+                            Env.builder()
+                                    .mapSize(1 << 30)
+                                    .maxDbs(1)
+                                    .flags(EnvFlags.MDB_NOTLS, EnvFlags.MDB_NOSYNC)
+                                    .open(root);
                     DataFile file = new DataFile(root.resolve(LmdbTables.FILE_NAME))) {
-                Dbi<ByteBuffer> table = env.openDbi(TABLE.tableName());
-                Dbi<ByteBuffer> catalogue = env.openDbi((String) null);
+                Dbi<ByteBuffer> table =
+                        env.dbiBuilder().name(TABLE.tableName()).nativeComparator().open();
+                Dbi<ByteBuffer> catalogue = env.dbiBuilder().unnamed().nativeComparator().open();
                 for (int round = 0; round < Integer.parseInt(arguments[1]); round++) {
                     PinnedCommit last =
                             PinnedCommit.open(env, catalogue, file, env.stat().pageSize);

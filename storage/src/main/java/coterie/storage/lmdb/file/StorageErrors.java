@@ -58,13 +58,13 @@ public final class StorageErrors {
     private static boolean isNoSpace(LmdbException e) {
         return e instanceof Env.MapFullException
                 || (e instanceof LmdbNativeException lmdbError
-                        && (lmdbError.getResultCode() == NO_SPACE
-                                || lmdbError.getResultCode() == QUOTA_EXCEEDED));
+                        && (lmdbError.resultCode() == NO_SPACE
+                                || lmdbError.resultCode() == QUOTA_EXCEEDED));
     }
 
     public static void throwIfCorruption(LmdbException e) {
         if (e instanceof LmdbNativeException lmdbError
-                && CORRUPTION_CODES.contains(lmdbError.getResultCode())) {
+                && CORRUPTION_CODES.contains(lmdbError.resultCode())) {
             throw new CorruptShardException("LMDB cannot read it: " + e.getMessage(), e);
         }
     }
@@ -94,7 +94,7 @@ public final class StorageErrors {
         if (e instanceof Env.MapFullException) {
             return "the shard has reached its maximum size";
         }
-        int code = e instanceof LmdbNativeException lmdbError ? lmdbError.getResultCode() : 0;
+        int code = e instanceof LmdbNativeException lmdbError ? lmdbError.resultCode() : 0;
         return switch (code) {
             case IO_ERROR -> "the disk failed, or a quota or file size limit cut a write short";
             case NO_MEMORY -> "there is not enough memory or address space (see ulimit -v)";

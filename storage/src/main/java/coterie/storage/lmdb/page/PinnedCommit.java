@@ -45,7 +45,7 @@ public final class PinnedCommit {
             DataFile file,
             ByteBuffer meta) {
         this.transaction = transaction;
-        this.id = transaction.getId();
+        this.id = transaction.id();
         this.file = file;
         this.meta = meta;
         int pageBytes = meta.limit();
@@ -82,7 +82,7 @@ public final class PinnedCommit {
         ByteBuffer metas = file.read(0, PageValidator.META_PAGES * pageBytes);
         Txn<ByteBuffer> transaction = env.txnRead();
         try {
-            int number = (int) (transaction.getId() % PageValidator.META_PAGES);
+            int number = (int) (transaction.id() % PageValidator.META_PAGES);
             ByteBuffer meta = metas.slice(number * pageBytes, pageBytes).order(metas.order());
             LmdbPage.requireHeader(number, meta, LmdbPage.META);
             return new PinnedCommit(transaction, catalogue, file, meta);
