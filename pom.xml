@@ -54,12 +54,13 @@
         <commons-io.version>2.22.0</commons-io.version>
         <commons-lang.version>3.22.0</commons-lang.version>
         <commons-text.version>1.15.0</commons-text.version>
-        <dynamodb-enhanced.version>2.59.7</dynamodb-enhanced.version>
+        <!-- The latest release that was available, which is behind the rest of the SDK. -->
+        <dynamodb-enhanced.version>2.61.7</dynamodb-enhanced.version>
         <dynamodb-lock-client.version>1.5.0</dynamodb-lock-client.version>
         <errorprone.version>2.54.0</errorprone.version>
         <hash4j.version>0.32.0</hash4j.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <jackson.version>3.3.0</jackson.version>
+        <jackson.version>3.3.1</jackson.version>
         <!-- The version that lmdbjava uses, because its native library must match. -->
         <jffi.version>1.4.7</jffi.version>
         <jmh.version>1.37</jmh.version>
@@ -84,7 +85,7 @@
         <slf4j.version>2.0.20</slf4j.version>
         <snakeyaml.version>2.7</snakeyaml.version>
         <spring-security.version>7.2.1</spring-security.version>
-        <vertx.version>5.2.4</vertx.version>
+        <vertx.version>5.2.5</vertx.version>
 
         <!-- The tiers of tests; CONTRIBUTING.md describes them. -->
         <excludedGroups>ci,long</excludedGroups>
@@ -523,8 +524,8 @@
                         </goals>
                         <configuration>
                             <rules>
-                                <!-- .mvn/maven.config has no comments, because Maven 3.8 rejects them. Its property
-                                     keeps Maven from asking each dependency's repository for its list of groups. -->
+                                <!-- Maven 3.8 rejects comments in .mvn/maven.config, and must get as far as this message.
+                                     The property there keeps Maven from asking each repository for its list of groups. -->
                                 <requireMavenVersion>
                                     <version>[3.10,)</version>
                                     <message>Coterie builds with Maven 3.10 or later.</message>

@@ -96,6 +96,7 @@
         <dependency>
             <groupId>io.etcd</groupId>
             <artifactId>jetcd-core</artifactId>
+            <!-- 0.8.8 is built on Vert.x 4, and the nodes in this module need Vert.x 5. -->
             <version>0.8.7</version>
         </dependency>
         <dependency>

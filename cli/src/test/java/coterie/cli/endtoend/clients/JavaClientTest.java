@@ -201,7 +201,7 @@ class JavaClientTest {
 
     @Test
     @Tag("ci")
-    void theFirstProgramOfTheGuideRunsAsJava17() throws Exception {
+    void theFirstProgramOfTheGuideRuns() throws Exception {
         String guide =
                 Files.readString(
                         Path.of(System.getProperty("coterie.root"), "docs/java-client.md"));
