@@ -14,10 +14,10 @@ fetch_version=$find_url'sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TO
 await_safe=$find_url'output=$(coterie status --wait-safe 30s --json --token-file "$COTERIE_ROOT_TOKEN_FILE" \
     --url "$url" ${ca:+--ca "$ca"} 2>&1)
 printf "%s\n" "$output" | grep -o "\"verdict\":.*" || printf "%s\n" "$output" >&2'
-# Runs in the pod that is next. It prints nothing if no request would fail.
+# Runs in the pod that is next. It prints nothing if the forecast says that no request would fail.
 warn_of_outage=$find_url'id=$(sed -n "s/^node //p" "$COTERIE_DATA/coterie.folder")
-output=$(coterie status --without "$id" --token-file "$COTERIE_ROOT_TOKEN_FILE" --url "$url" ${ca:+--ca "$ca"} 2>&1)
-case $output in *"requests would fail"*) printf "warning: while %s restarts:\n%s\n" "$POD_NAME" "$output" ;; esac'
+output=$(coterie status --without "$id" --token-file "$COTERIE_ROOT_TOKEN_FILE" --url "$url" ${ca:+--ca "$ca"} 2>&1) ||
+    printf "warning: while %s restarts:\n%s\n" "$POD_NAME" "$output"'
 
 # A new pod would never become ready among nodes that are too old. The oldest nodes lack the route.
 # If no pod responds, the update goes on, because it may be what repairs them.
@@ -70,7 +70,8 @@ END
             [ -n "$outdated" ] || break
             next=$(echo "$outdated" | tail -n 1)
             kubectl "$@" exec "${next%% *}" -c coterie -- sh -c "$warn_of_outage" || true
-        elif printf '%s\n' "$safety" | grep -qF 'Add members.'; then
+        elif printf '%s\n' "$safety" | grep -qE '"kind":"small-(cluster|region)"|Add members\.'; then
+            # The reasons of 0.10.0 have only a text.
             pod=$(echo "$outdated" | tail -n 1)
             way_out="No pod is outdated, so you can interrupt this script."
             [ -z "$pod" ] ||

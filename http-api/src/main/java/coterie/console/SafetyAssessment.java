@@ -1,12 +1,12 @@
 package coterie.console;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import coterie.cluster.status.Health;
 import coterie.cluster.status.Lag;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.document.HintsDocument;
 import coterie.node.safety.ClusterSafety;
-import coterie.node.safety.Finding;
 import coterie.node.safety.Verdict;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.Member;
@@ -14,16 +14,17 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.ser.std.ToStringSerializer;
@@ -32,19 +33,27 @@ import tools.jackson.databind.ser.std.ToStringSerializer;
  * The document that presents a {@link ClusterSafety}.
  *
  * @param reasons the most severe first
+ * @param summary what a large cluster shows in place of the reasons, or null
  * @param warnings how many of the reasons call for an action, but do not change the verdict
  */
 public record SafetyAssessment(
         @JsonSerialize(using = ToStringSerializer.class) Verdict verdict,
         List<Reason> reasons,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<Reason> summary,
         List<Node> nodes,
         List<Partition> partitions,
         List<Region> regions,
         int warnings) {
 
-    /** A problem, its remedy and its severity. */
+    /**
+     * A problem, its remedy and its severity. The text is for people, and the rest for programs.
+     *
+     * @param target the member for which hints are held
+     * @param count how many partitions, hints or other things are affected
+     */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
     public record Reason(
-            @JsonSerialize(using = ToStringSerializer.class) Verdict verdict, String text) {}
+            @JsonSerialize(using = ToStringSerializer.class) Verdict verdict, String text, String kind, @Nullable String member, @Nullable String target, @Nullable Long count) {}
 
     /**
      * A region as all members see it.
@@ -109,15 +118,13 @@ public record SafetyAssessment(
         reports.values().stream()
                 .flatMap(report -> report.regions().stream())
                 .forEach(region -> regions.merge(region.name(), region, RegionStatus::withLagsOf));
-        List<String> warnings =
-                reports.entrySet().stream()
-                        .flatMap(report ->
-                                SafetyTexts.notes(report.getKey().value(), report.getValue())
-                                        .stream())
-                        .toList();
+        List<Reason> warnings = new ArrayList<>();
+        reports.forEach((member, report) -> warnings.addAll(SafetyTexts.notes(member, report)));
+        List<Reason> reasons = reasons(safety, reports, warnings);
         return new SafetyAssessment(
                 safety.verdict(),
-                reasons(safety, reports, warnings),
+                reasons,
+                ReasonSummary.of(reasons, membership),
                 responses.entrySet().stream()
                         .map(element -> node(element.getKey(), element.getValue()))
                         .toList(),
@@ -126,15 +133,15 @@ public record SafetyAssessment(
                 warnings.size());
     }
 
+    /** Several members can report the same problem, such as a step of the clocks. */
     private static List<Reason> reasons(
-            ClusterSafety safety, Map<NodeId, SafetyReport> reports, List<String> warnings) {
-        Set<Reason> reasons = new LinkedHashSet<>();
-        for (Finding finding : safety.findings()) {
-            SafetyTexts.describe(finding, reports)
-                    .forEach(text -> reasons.add(new Reason(finding.verdict(), text)));
-        }
-        warnings.forEach(text -> reasons.add(new Reason(Verdict.SAFE, text)));
-        return List.copyOf(reasons);
+            ClusterSafety safety, Map<NodeId, SafetyReport> reports, List<Reason> warnings) {
+        Map<String, Reason> byText = new LinkedHashMap<>();
+        Stream.concat(
+                        safety.findings().stream().flatMap(finding -> SafetyTexts.describe(finding, reports)),
+                        warnings.stream())
+                .forEach(reason -> byText.putIfAbsent(reason.text(), reason));
+        return List.copyOf(byText.values());
     }
 
     private static Partition partition(

@@ -8,12 +8,14 @@ const ROLES = ["read", "write", "admin"];
 export class Problem extends Error {
   /**
    * @param {number} status @param {string} detail
-   * @param {Record<string, string>} replicas the state of each replica, if a quorum was not met
+   * @param {{replicas?: Record<string, string>, option?: string}} fields the state of each replica if a quorum was not
+   *   met, and the option that would override a rejection
    */
-  constructor(status, detail, replicas = {}) {
+  constructor(status, detail, { replicas = {}, option } = {}) {
     super(detail);
     this.status = status;
     this.replicas = replicas;
+    this.option = option;
   }
 }
 
@@ -71,7 +73,7 @@ export const describeStatus = ({ status }) => `The request has failed with the H
 export async function parseProblem(response) {
   const body = await response.json().catch(() => ({}));
   const outcome = body.outcome === "unknown" ? " The write may have taken effect." : "";
-  return new Problem(response.status, `${body.detail ?? describeStatus(response)}.${outcome}`, body.replicas);
+  return new Problem(response.status, `${body.detail ?? describeStatus(response)}.${outcome}`, body);
 }
 
 /** Like `send`, but throws a Problem if the status is 400 or higher. @type {typeof send} */

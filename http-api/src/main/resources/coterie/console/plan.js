@@ -1,6 +1,6 @@
 // The dialog that previews the plan for a ring change and then starts the change.
 /** @import {Plan} from "./types.js" */
-import { fetchJson } from "./api.js";
+import { fetchJson, Problem } from "./api.js";
 import { runTask, h, messageOf, note, show, table } from "./dom.js";
 import { describeChange, formatBytes, formatCount, formatName, memberLabel, compareNames } from "./words.js";
 
@@ -78,7 +78,7 @@ function changeSummary({ change, cancelled }) {
 
 /** The node's advice may name an option that no dialog has. @param {unknown} failure @returns {never} */
 function explainMissingOption(failure) {
-  const [, option] = /\buse (?:--)?(force|without)\b/.exec(messageOf(failure)) ?? [];
+  const option = failure instanceof Problem && failure.option;
   throw option ? new Error(`${messageOf(failure)} Only the command line has --${option}.`) : failure;
 }
 

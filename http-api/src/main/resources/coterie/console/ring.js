@@ -4,7 +4,6 @@ import { fetchJson, literalKey, pathOf, fetchPreferenceList } from "./api.js";
 import { card, field, h, latestOnlyLoader, note, options, show, svg, table } from "./dom.js";
 import { isCutOff } from "./isolation.js";
 import { progressCard } from "./progress.js";
-import { describeOutages } from "./reasons.js";
 import {
   COLOUR_COUNT,
   formatBytes,
@@ -132,9 +131,10 @@ function membersCard(state, byZone) {
   const headers = ["Zone", "State", "Partitions", "Weight", "Role in the metadata log"];
   return card(
     "Members",
-    safety &&
-      !isCutOff(state) &&
-      describeOutages(safety, cluster.members).map((text) => h("p", { class: "bad" }, text)),
+    !isCutOff(state) &&
+      safety?.summary
+        ?.filter(({ kind }) => kind === "unreachable-region" || kind === "unreachable-zone")
+        .map(({ text }) => h("p", { class: "bad" }, text)),
     table(
       "Members",
       ["Member", ...(hasRegions ? ["Region"] : []), ...headers, "Version", "Keys", "Disk used", "Disk free"],

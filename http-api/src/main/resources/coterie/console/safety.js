@@ -3,7 +3,6 @@
 import { fetchJson, sendChecked, hasRole } from "./api.js";
 import { taskHandler, card, h, latestOnlyLoader, note, show, table } from "./dom.js";
 import { cutOffAdvice, cutOffHeadline, isCutOff } from "./isolation.js";
-import { hintBacklogs, summariseReasons } from "./reasons.js";
 import { formatBytes, formatCount, formatDuration, memberLabel, compareNames, sortedBy } from "./words.js";
 
 /** @type {Record<Verdict, string>} */
@@ -22,11 +21,13 @@ const VERDICT_EXPLANATIONS = {
 function verdictCard(safety, state) {
   const { cluster } = state;
   const { verdict } = safety;
-  const reasons = summariseReasons(safety, cluster.members);
   if (isCutOff(state)) {
-    const ownReasons = reasons.filter((reason) => reason.startsWith(`${cluster.self} `));
-    return answerCard("at-risk", cutOffHeadline(cluster), cutOffAdvice(state), ownReasons);
+    // Behind a load balancer, the verdict may come from a node of 0.10.0, whose reasons have only a text.
+    const ownReasons = safety.reasons.filter(({ kind, member }) => !kind || member === cluster.self);
+    const texts = ownReasons.map(({ text }) => text);
+    return answerCard("at-risk", cutOffHeadline(cluster), cutOffAdvice(state), texts);
   }
+  const reasons = (safety.summary ?? safety.reasons).map(({ text }) => text);
   const [headline, ...otherReasons] =
     verdict === "safe" ? ["Every replica is reachable and verified.", ...reasons] : reasons;
   return answerCard(verdict, headline, VERDICT_EXPLANATIONS[verdict], otherReasons);
@@ -65,6 +66,19 @@ function describeRepairRound(round) {
   if (round.round === 0) return "no round yet";
   const stage = round.running ? `${round.exchangesDone} of ${round.exchangesTotal} compared` : "done";
   return `round ${round.round}: ${stage}, ${formatCount(round.keysRepaired, "key")} repaired`;
+}
+
+/** The hints of each holder and target, or in a large cluster their sum for each target. @param {Safety} safety */
+function hintBacklogs({ nodes, summary }) {
+  const backlogs = nodes.flatMap((node) => node.hints.map((backlog) => ({ ...backlog, holders: [node.id] })));
+  if (!summary) return backlogs;
+  return [...Map.groupBy(sortedBy(backlogs, "target"), (backlog) => backlog.target)].map(([target, parts]) => ({
+    target,
+    holders: parts.flatMap((part) => part.holders),
+    hints: parts.reduce((sum, part) => sum + part.hints, 0),
+    bytes: parts.reduce((sum, part) => sum + part.bytes, 0),
+    oldestAgeSeconds: Math.max(...parts.map((part) => part.oldestAgeSeconds)),
+  }));
 }
 
 /** @param {Safety} safety */

@@ -24,7 +24,8 @@
  * @typedef {{target: string, hints: number, bytes: number, oldestAgeSeconds: number}} Hints
  * @typedef {{name: string, members: number, reachable: number, voters: number, oldestHintSeconds: number,
  *   oldestRepairSeconds: number, neverRepaired: number, oldest: boolean, lagSeconds: number, lagKnown: boolean}} Region
- * @typedef {{verdict: Verdict, reasons: {verdict: Verdict, text: string}[], partitions: Partition[], regions: Region[],
+ * @typedef {{verdict: Verdict, text: string, kind?: string, member?: string}} Reason
+ * @typedef {{verdict: Verdict, reasons: Reason[], summary?: Reason[], partitions: Partition[], regions: Region[],
  *   nodes: {id: string, state: string, hints: Hints[], antiEntropy: ?RepairRound}[], warnings: number}} Safety
  * @typedef {{uptimeMillis: number, pid: number, processorMillis: number, reads: number, writes: number,
  *   quorumFailures: number, overloaded: number, latency: {millis: number, requests: number}[]}} LoadCounters

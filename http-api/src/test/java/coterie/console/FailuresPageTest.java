@@ -17,9 +17,9 @@ class FailuresPageTest {
 
     @Test
     void thePageQuotesTheReasonForAFailedDisk() {
-        Finding failed = new Finding.Sick(new NodeId("n3"), Health.DISK_FAILED);
+        Finding failed = new Finding.SickDisk(new NodeId("n3"), Health.DISK_FAILED);
 
         assertThat(ManualPage.named("failures").section("## A slow, hung or failed disk"))
-                .contains("  " + SafetyTexts.describe(failed, Map.of()).findFirst().orElseThrow());
+                .contains("  " + SafetyTexts.describe(failed, Map.of()).findFirst().orElseThrow().text());
     }
 }

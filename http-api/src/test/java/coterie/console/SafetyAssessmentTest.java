@@ -1,6 +1,7 @@
 package coterie.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.membership.ClockStatus;
@@ -9,15 +10,23 @@ import coterie.cluster.status.Lag;
 import coterie.cluster.status.LagReport;
 import coterie.cluster.status.StrongStatus;
 import coterie.console.MemberReports.MemberResponse;
+import coterie.console.SafetyAssessment.Reason;
 import coterie.document.CorruptionDocument;
 import coterie.document.HintsDocument;
+import coterie.http.protocol.Json;
+import coterie.node.safety.Finding;
+import coterie.node.safety.MemberFault;
 import coterie.node.safety.Verdict;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -119,6 +128,48 @@ class SafetyAssessmentTest {
         announcedHealth = Health.DISK_SLOW;
 
         assertVerdict(assess(3, 3), Verdict.DEGRADED, "n2 has a slow disk");
+    }
+
+    @Test
+    void reasonsHaveFieldsAndASmallClusterHasNoSummary() {
+        setFailure("n3", ReplicaState.UNREACHABLE);
+        HintsDocument.Target hints = new HintsDocument.Target("n3", 17, 100, 9);
+        setReport("n1", report(true, List.of(hints), Map.of(), StrongStatus.NONE));
+
+        assertThat(new String(Json.bytes(assess(3, 3)), StandardCharsets.UTF_8))
+                .contains(
+                        "\"kind\":\"unreachable\",\"member\":\"n3\",\"count\":8}",
+                        "\"kind\":\"full-disk\",\"member\":\"n1\"}",
+                        "\"kind\":\"hints\",\"member\":\"n1\",\"target\":\"n3\",\"count\":17}")
+                .doesNotContain("summary");
+    }
+
+    @Test
+    void summaryAddsUpTheHintsForATarget() {
+        HintsDocument.Target hints = new HintsDocument.Target("n3", 17, 100, 9);
+        setReport("n1", report(false, List.of(hints), Map.of(), StrongStatus.NONE));
+        setReport("n2", report(false, List.of(hints), Map.of(), StrongStatus.NONE));
+
+        assertThat(assess(6, 3).summary())
+                .extracting(Reason::verdict, Reason::kind, Reason::member, Reason::target, Reason::count)
+                .containsExactly(tuple(Verdict.DEGRADED, "hints", null, "n3", 34L));
+    }
+
+    /** Renaming a finding or a fault would change the API. */
+    @Test
+    void everyKindIsDocumented() throws IOException {
+        Stream<String> findings =
+                Stream.of(Finding.class.getPermittedSubclasses())
+                        .filter(type -> type != Finding.Reported.class)
+                        .map(type -> type.getSimpleName().replaceAll("(.)([A-Z])", "$1-$2"));
+        Stream<String> faults = Stream.of(MemberFault.values()).map(Json::enumLabel);
+        try (InputStream in = getClass().getResourceAsStream("/coterie/http/openapi.json")) {
+            assertThat(Json.parseObject(in.readAllBytes()).at("/components/schemas/Reason").toString())
+                    .contains(
+                            Stream.concat(findings, faults)
+                                    .map(kind -> "`" + kind.toLowerCase(Locale.ROOT) + "`")
+                                    .toList());
+        }
     }
 
     @Test

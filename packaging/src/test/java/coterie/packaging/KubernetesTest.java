@@ -68,7 +68,7 @@ class KubernetesTest {
                 [ "$1" != config ] || exec cat printed
                 if [ "$1" = status ]; then
                     echo "$@" >>requests
-                    [ "$2" != --without ] || exec cat forecast
+                    [ "$2" != --without ] || { ! cat forecast; exit; }
                     exec sed 's/^{/{"members":[{}],/' "$VERDICT.json"
                 fi
                 echo "$@"
@@ -274,20 +274,20 @@ class KubernetesTest {
      *     pod's state
      */
     private List<String> runUpdateScript(String configuration, String rounds) throws Exception {
-        return runUpdateScript(configuration, rounds, "Wait.");
+        return runUpdateScript(configuration, rounds, "unverified");
     }
 
-    private List<String> runUpdateScript(String configuration, String rounds, String advice)
+    private List<String> runUpdateScript(String configuration, String rounds, String kind)
             throws Exception {
         Files.writeString(directory.resolve("rounds"), rounds);
         for (Verdict verdict : Verdict.values()) {
             List<Reason> reasons =
-                    List.of(new Reason(verdict, advice), new Reason(Verdict.SAFE, "A note."));
+                    List.of(new Reason(verdict, "Wait.", kind, null, null, null), new Reason(Verdict.SAFE, "A note.", "advice", "n1", null, null));
             Files.write(
                     directory.resolve(verdict + ".json"),
                     Json.bytes(
                             new SafetyAssessment(
-                                    verdict, reasons, List.of(), List.of(), List.of(), 0)));
+                                    verdict, reasons, null, List.of(), List.of(), List.of(), 0)));
         }
         return fakePod("c-0")
                 .with("CONFIGURATION", configuration)
@@ -409,7 +409,7 @@ class KubernetesTest {
                 3,safe,c-0 new True,c-1 new True,c-2 new True
                 """;
 
-        assertThat(runUpdateScript("", rounds, "Add members."))
+        assertThat(runUpdateScript("", rounds, "small-cluster"))
                 .filteredOn(line -> !line.startsWith("waiting: "))
                 .satisfiesExactly(
                         line -> assertThat(line).endsWith("kubectl --context=x delete pod c-1"),

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicationBacklog {
 
+    /** Up to this many members, every holder of hints is printed. */
+    private static final int MAX_DETAILED_MEMBERS = 5;
+
     /** Longer lists of partitions are truncated, and their total count is shown. */
     private static final int MAX_LISTED_PARTITIONS = 6;
 
@@ -93,7 +96,7 @@ final class ReplicationBacklog {
 
     private List<String> hintLines() {
         return new TextTable<>(
-                        repairs.size() > HealthSummary.MAX_DETAILED_MEMBERS
+                        repairs.size() > MAX_DETAILED_MEMBERS
                                 ? hintsByTarget()
                                 : hints)
                 .column("HINTS FOR", row -> row.hints().target())

@@ -90,8 +90,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 console.write(document);
                 console.line("");
             } else {
-                JsonNode safety = safety();
-                printHealth(safety, membersToSummarise(safety), console);
+                printHealth(safety(), console);
                 OutageOptions.print(forecast, console);
             }
         }
@@ -101,23 +100,15 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         }
     }
 
-    /** Without the members, every reason is printed, and the forecast is still useful. */
-    private List<Member> membersToSummarise(JsonNode safety) {
-        try {
-            return safety.path("reasons").isEmpty()
-                    ? List.of()
-                    : client().get("/v1/cluster").as(ClusterDocument.class).members();
-        } catch (RequestException _) {
-            return List.of();
-        }
-    }
-
-    /** An unknown name exits with 1 like a failure, so only the JSON can tell a script which. */
+    /**
+     * An unknown name exits with 1 like a failure, so only the JSON can tell a script which. The
+     * names are the only part of this request that a node can find bad.
+     */
     private byte[] fetchForecast() {
         try {
             return client().get(outage.target()).requireSuccess().body();
         } catch (ProblemException e) {
-            if (printsJson() && e.hasCode("bad-request") && e.detail().startsWith("there is no ")) {
+            if (printsJson() && e.hasCode("bad-request")) {
                 try (StandardOutput console = new StandardOutput()) {
                     console.line(
                             JsonNodeFactory.instance
@@ -178,7 +169,8 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         safety.putArray("reasons")
                 .addObject()
                 .put("verdict", "unknown")
-                .put("text", cause.getMessage());
+                .put("text", cause.getMessage())
+                .put("kind", "unreported");
         return safety;
     }
 
@@ -198,7 +190,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     public void print(ClusterDocument cluster, StandardOutput console) {
         MemberPoll poll = new MemberPoll(cluster, memberClients());
         JsonNode safety = safety();
-        printHealth(safety, cluster.members(), console);
+        printHealth(safety, console);
         console.line(
                 "cluster %s, epoch %s, %s partitions"
                         .formatted(cluster.cluster(), cluster.epoch(), cluster.partitions()));
@@ -307,9 +299,11 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     }
 
     /** Prints the overall health with each cause and its remedy. */
-    private static void printHealth(JsonNode safety, List<Member> members, StandardOutput console) {
+    private static void printHealth(JsonNode safety, StandardOutput console) {
         console.line("health: " + safety.path("verdict").asString());
-        HealthSummary.reasons(safety, members).forEach(reason -> console.line("  " + reason));
+        for (JsonNode reason : safety.path(safety.has("summary") ? "summary" : "reasons")) {
+            console.line("  " + reason.path("text").asString());
+        }
     }
 
     private static List<String> regionLines(JsonNode regions) {

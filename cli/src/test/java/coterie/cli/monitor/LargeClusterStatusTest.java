@@ -36,6 +36,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Runs {@code status} on the real assessment of synthetic reports. */
 class LargeClusterStatusTest {
@@ -48,6 +49,7 @@ class LargeClusterStatusTest {
 
     private List<Member> members = members(18, i -> "cab".substring(i % 3, i % 3 + 1), _ -> "home");
     private List<String> down = List.of(ZONE_C);
+    private boolean isPreviousRelease;
 
     @Test
     void zoneThatIsDownLeadsAndEachTargetOfHintsHasOneLine() throws IOException {
@@ -123,6 +125,22 @@ class LargeClusterStatusTest {
     }
 
     @Test
+    void membersAreInTheOrderOfTheirNumbers() throws IOException {
+        down = List.of("n2", "n10");
+
+        assertThat(health())
+                .map(line -> line.replaceAll(".*?(n\\d+).*", "$1"))
+                .endsWith("n2", "n10", "n2", "n10");
+    }
+
+    @Test
+    void reasonsOfThePreviousReleaseArePrintedUngrouped() throws IOException {
+        isPreviousRelease = true;
+
+        assertThat(health()).startsWith("health: degraded").hasSize(1 + 6 + 12 * 6);
+    }
+
+    @Test
     void jsonKeepsEveryReason() throws IOException {
         JsonNode reasons = JSON.readTree(status("--json")).path("reasons");
 
@@ -151,7 +169,7 @@ class LargeClusterStatusTest {
                         "/v1/cluster",
                         JSON.writeValueAsString(cluster()),
                         "/v1/cluster/safety",
-                        JSON.writeValueAsString(assessment()),
+                        safetyDocument(),
                         OutageOptions.PATH,
                         """
                         {"down":[],"without":["n1"],"available":true,"keys":[],"warnings":[]}
@@ -183,6 +201,15 @@ class LargeClusterStatusTest {
         } finally {
             node.stop(0);
         }
+    }
+
+    private String safetyDocument() {
+        ObjectNode safety = JSON.valueToTree(assessment());
+        if (isPreviousRelease) {
+            safety.remove("summary");
+            safety.path("reasons").forEach(reason -> ((ObjectNode) reason).retain("verdict", "text"));
+        }
+        return safety.toString();
     }
 
     private ClusterDocument cluster() {

@@ -197,15 +197,16 @@ public final class MemberRoutes {
             return;
         }
         String names = String.join(",", blockers.stream().map(NodeId::value).toList());
-        String skipAdvice =
-                step.optionalMembers().containsAll(blockers)
-                        ? "use --without " + names + " to skip them, "
-                        : "";
-        throw RequestRejectedException.conflict(
-                ("the removal would wait for %s, which this node cannot reach; start those"
-                                + " members, remove them in the same change, %sor use"
-                                + " --allow-blocked (allowBlocked=true) to begin anyway")
-                        .formatted(names, skipAdvice));
+        boolean canSkip = step.optionalMembers().containsAll(blockers);
+        String skipAdvice = canSkip ? "use --without " + names + " to skip them, " : "";
+        Problem blocked =
+                Problem.of(
+                        ProblemCode.CONFLICT,
+                        ("the removal would wait for %s, which this node cannot reach; start those"
+                                        + " members, remove them in the same change, %sor use"
+                                        + " --allow-blocked (allowBlocked=true) to begin anyway")
+                                .formatted(names, skipAdvice));
+        throw new RequestRejectedException(canSkip ? blocked.with("option", "without") : blocked);
     }
 
     /** Changes a member's weight or zone. An omitted attribute keeps its value. */
@@ -541,10 +542,9 @@ public final class MemberRoutes {
     private void rejectIfReachable(NodeId id, boolean force) {
         boolean isReachable = id.equals(cluster.self()) || cluster.isReachable(id);
         if (isReachable && !force && cluster.metadata().membership().member(id) != null) {
-            throw RequestRejectedException.conflict(
-                    id
-                            + " is reachable: use leave, so that it hands over its data, or"
-                            + " use force to abandon its data");
+            String advice = "use leave, so that it hands over its data, or use force to abandon its data";
+            throw new RequestRejectedException(
+                    Problem.of(ProblemCode.CONFLICT, id + " is reachable: " + advice).with("option", "force"));
         }
     }
 

@@ -294,7 +294,7 @@ public final class ClusterSafety {
             }
         } else if (response.state == ReplicaState.TIMEOUT
                 && response.announcedHealth.isDiskFault()) {
-            findings.add(new Finding.Sick(member, response.announcedHealth));
+            findings.add(new Finding.SickDisk(member, response.announcedHealth));
         } else if (isMissing(member)) {
             findings.add(new Finding.Unreachable(member, countStored(member)));
         } else {

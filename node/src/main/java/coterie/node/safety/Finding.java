@@ -4,12 +4,18 @@ import coterie.cluster.status.Health;
 import coterie.cluster.status.Lag;
 import coterie.ring.NodeId;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** A reason for a verdict. */
+/** A reason for a verdict. The names of these records are the kinds of reasons in the API. */
 public sealed interface Finding {
 
     default Verdict verdict() {
         return Verdict.DEGRADED;
+    }
+
+    /** The member that it concerns, or null if it concerns no single one. */
+    default @Nullable NodeId member() {
+        return null;
     }
 
     /** No member of the region responds. */
@@ -62,7 +68,7 @@ public sealed interface Finding {
     }
 
     /** A member's report is late, and it has announced a disk fault. */
-    record Sick(NodeId member, Health health) implements Finding {}
+    record SickDisk(NodeId member, Health health) implements Finding {}
 
     /** A replica of this many partitions does not respond. */
     record Unreachable(NodeId member, long partitions) implements Finding {

@@ -2,7 +2,10 @@ package coterie.node.safety;
 
 import coterie.cluster.status.Health;
 
-/** A problem that a member reports about itself. Causes come before their consequences. */
+/**
+ * A problem that a member reports about itself. Causes come before their consequences. The names
+ * are kinds of reasons in the API.
+ */
 public enum MemberFault {
     CORRUPT_SHARD,
     LOST_DATA,

@@ -185,7 +185,7 @@ class ClusterSafetyTest {
     @Test
     void announcedDiskFaultExplainsOnlyALateReport() {
         responses.put(N3, new Response(ReplicaState.TIMEOUT, null, Health.DISK_HUNG));
-        assertVerdict(Verdict.DEGRADED, new Finding.Sick(N3, Health.DISK_HUNG));
+        assertVerdict(Verdict.DEGRADED, new Finding.SickDisk(N3, Health.DISK_HUNG));
 
         responses.put(N3, new Response(ReplicaState.UNREACHABLE, null, Health.DISK_HUNG));
         assertVerdict(Verdict.DEGRADED, new Finding.Unreachable(N3, 8));

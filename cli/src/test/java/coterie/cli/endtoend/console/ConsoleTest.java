@@ -60,10 +60,11 @@ class ConsoleTest extends ConsoleFixture {
                 body.verdict = "degraded";
                 body.nodes = ids.map((id) =>
                   down.includes(id) ? { id, state: "unreachable", hints: [] } : { id, state: "ok", hints });
-                body.reasons = body.nodes.flatMap(({ id, state }) =>
-                  state === "ok"
-                    ? down.map((target) => ({ text: `${id} holds 2 hints for ${target}. Delivery is automatic.` }))
-                    : { text: `${id} is unreachable. Restart it.` });
+                body.reasons = [{ kind: "unreachable", text: "n2 is unreachable." }];
+                body.summary = [
+                  { kind: "unreachable-zone", text: "The zone b is down." },
+                  { kind: "hints", text: "4 members hold 8 hints for n2." },
+                ];
               }
               return Response.json(body);
             }
@@ -113,8 +114,7 @@ class ConsoleTest extends ConsoleFixture {
 
         poll(
                 LARGE_CLUSTER_FETCH,
-                "on this node The zone b is down: its 2 members are unreachable .n2, n10.[^:]* replicas. "
-                        + "4 members hold 8 hints for n2. [^.]*. 4 members hold 8 hints for n10. [^.]*. What ");
+                "on this node The zone b is down. Your data [^:]* replicas. 4 members hold 8 hints for n2. What ");
         browser.awaitText("n1 yes n2 unreachable n3 yes n4 yes n10 unreachable n11 yes");
         browser.awaitText("n2 4 members 8 40 B 9 s n10 4 members 8 40 B 9 s");
         browser.press("Overview");
@@ -606,14 +606,18 @@ class ConsoleTest extends ConsoleFixture {
                   if (!path.endsWith("safety")) return send();
                   const safety = await (await send()).json();
                   safety.nodes.slice(1).forEach((node) => (node.state = "timeout"));
-                  const reasons = [{ text: "n2, n3, n4 are unavailable. Restart them." }];
+                  const reasons = [
+                    { kind: "no-majority", text: "n2, n3, n4 are unavailable. Restart them." },
+                    { kind: "full-disk", member: "n1", text: "The disk is full." },
+                    { text: "A reason without a kind." },
+                  ];
                   return Response.json({ ...safety, verdict: "at-risk", reasons });
                 }
                 """);
 
         poll("fetch", "Cut off 4 members.*Ask another member: n2, n3, n4");
 
-        assertThat(browser.text()).doesNotContain("unavailable");
+        assertThat(browser.text()).contains("The disk is full.", "A reason without a kind.").doesNotContain("unavailable");
     }
 
     @Test
