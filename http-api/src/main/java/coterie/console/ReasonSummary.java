@@ -39,16 +39,23 @@ final class ReasonSummary {
         zones(membership)
                 .forEach((zone, ids) -> {
                     List<Reason> down =
-                            unreachable.stream().filter(reason -> ids.contains(reason.member())).toList();
+                            unreachable.stream()
+                                    .filter(reason -> ids.contains(reason.member()))
+                                    .toList();
                     if (ids.size() > 1 && down.size() == ids.size()) {
                         others.removeAll(down);
                         // The reasons are sorted by severity.
-                        summary.add(SafetyTexts.unreachableZone(down.getFirst().verdict(), zone, ids));
+                        summary.add(
+                                SafetyTexts.unreachableZone(down.getFirst().verdict(), zone, ids));
                     }
                 });
         // A group takes the place of its first reason, so the most severe ones stay first.
         others.stream()
-                .collect(groupingBy(reason -> List.of(reason.verdict(), reason.kind()), LinkedHashMap::new, toList()))
+                .collect(
+                        groupingBy(
+                                reason -> List.of(reason.verdict(), reason.kind()),
+                                LinkedHashMap::new,
+                                toList()))
                 .values()
                 .forEach(group -> shorten(group).forEach(summary::add));
         return summary;
@@ -62,26 +69,33 @@ final class ReasonSummary {
     private static Map<String, List<String>> zones(Membership membership) {
         boolean hasRegions = membership.membersByRegion().size() > 1;
         Map<String, List<String>> zones = new TreeMap<>();
-        membership.states().forEach((id, state) -> {
-            Member member = membership.member(id);
-            if (member != null && state != MemberState.REMOVED) {
-                String zone = member.zone() + (hasRegions ? " of the region " + member.region() : "");
-                zones.computeIfAbsent(zone, _ -> new ArrayList<>()).add(id.value());
-            }
-        });
+        membership
+                .states()
+                .forEach((id, state) -> {
+                    Member member = membership.member(id);
+                    if (member != null && state != MemberState.REMOVED) {
+                        String zone =
+                                member.zone()
+                                        + (hasRegions ? " of the region " + member.region() : "");
+                        zones.computeIfAbsent(zone, _ -> new ArrayList<>()).add(id.value());
+                    }
+                });
         return zones;
     }
 
     private static Stream<Reason> shorten(List<Reason> group) {
         if (!group.getFirst().kind().equals("hints")) {
             return group.stream()
-                    .sorted(Comparator.comparing(Reason::member, Comparator.nullsFirst(SafetyTexts.BY_NAME)));
+                    .sorted(
+                            Comparator.comparing(
+                                    Reason::member, Comparator.nullsFirst(SafetyTexts.BY_NAME)));
         }
         return group.stream()
-                .collect(groupingBy(
-                        reason -> Objects.requireNonNull(reason.target()),
-                        () -> new TreeMap<>(SafetyTexts.BY_NAME),
-                        toList()))
+                .collect(
+                        groupingBy(
+                                reason -> Objects.requireNonNull(reason.target()),
+                                () -> new TreeMap<>(SafetyTexts.BY_NAME),
+                                toList()))
                 .values()
                 .stream()
                 .map(parts -> parts.size() == 1 ? parts.getFirst() : SafetyTexts.sumOfHints(parts));

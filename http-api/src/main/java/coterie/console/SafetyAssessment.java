@@ -53,7 +53,12 @@ public record SafetyAssessment(
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record Reason(
-            @JsonSerialize(using = ToStringSerializer.class) Verdict verdict, String text, String kind, @Nullable String member, @Nullable String target, @Nullable Long count) {}
+            @JsonSerialize(using = ToStringSerializer.class) Verdict verdict,
+            String text,
+            String kind,
+            @Nullable String member,
+            @Nullable String target,
+            @Nullable Long count) {}
 
     /**
      * A region as all members see it.
@@ -138,7 +143,8 @@ public record SafetyAssessment(
             ClusterSafety safety, Map<NodeId, SafetyReport> reports, List<Reason> warnings) {
         Map<String, Reason> byText = new LinkedHashMap<>();
         Stream.concat(
-                        safety.findings().stream().flatMap(finding -> SafetyTexts.describe(finding, reports)),
+                        safety.findings().stream()
+                                .flatMap(finding -> SafetyTexts.describe(finding, reports)),
                         warnings.stream())
                 .forEach(reason -> byText.putIfAbsent(reason.text(), reason));
         return List.copyOf(byText.values());

@@ -36,7 +36,13 @@ final class SafetyTexts {
     private record Text(String sentences, @Nullable String target, @Nullable Long count) {
 
         Reason toReason(Verdict verdict, String kind, @Nullable NodeId member) {
-            return new Reason(verdict, sentences, kind, member == null ? null : member.value(), target, count);
+            return new Reason(
+                    verdict,
+                    sentences,
+                    kind,
+                    member == null ? null : member.value(),
+                    target,
+                    count);
         }
     }
 
@@ -54,8 +60,12 @@ final class SafetyTexts {
         String kind =
                 finding instanceof Finding.Reported reported
                         ? kindOf(reported.fault().name())
-                        : kindOf(WORD_START.matcher(finding.getClass().getSimpleName()).replaceAll("_"));
-        return texts(finding, reports).map(text -> text.toReason(finding.verdict(), kind, finding.member()));
+                        : kindOf(
+                                WORD_START
+                                        .matcher(finding.getClass().getSimpleName())
+                                        .replaceAll("_"));
+        return texts(finding, reports)
+                .map(text -> text.toReason(finding.verdict(), kind, finding.member()));
     }
 
     private static String kindOf(String name) {
@@ -100,7 +110,8 @@ final class SafetyTexts {
                             "Requests fail in %s, because the ring change needs %s. The leader returns to"
                                     + " the old ring within a ring lease. If it does not, run 'coterie cancel'.",
                             new Count(partitions, "partition"), join(missing));
-            case Finding.SickDisk(NodeId member, Health health) -> diskFault(member.value(), health);
+            case Finding.SickDisk(NodeId member, Health health) ->
+                    diskFault(member.value(), health);
             case Finding.Unreachable(NodeId member, long partitions) ->
                     text(
                             "%s is unreachable. Restart it, or replace it. It stores a replica of %s.",
@@ -167,7 +178,9 @@ final class SafetyTexts {
                     text(
                             "%s has a full disk and rejects writes. Add disk space, or delete data.",
                             name);
-            case HINTS -> report.hints().stream().map(hints -> hints(name + " holds", hints.hints(), hints.target()));
+            case HINTS ->
+                    report.hints().stream()
+                            .map(hints -> hints(name + " holds", hints.hints(), hints.target()));
             case LOST_STRONG_KEYS ->
                     text(
                             "%s finds too few replicas of the strong keys in %s. Bring back the lost"
@@ -191,7 +204,8 @@ final class SafetyTexts {
     static List<Reason> notes(NodeId member, SafetyReport report) {
         List<Reason> notes = new ArrayList<>();
         BiConsumer<String, String> note =
-                (kind, text) -> notes.add(new Reason(Verdict.SAFE, text, kind, member.value(), null, null));
+                (kind, text) ->
+                        notes.add(new Reason(Verdict.SAFE, text, kind, member.value(), null, null));
         report.advice().forEach(text -> note.accept("advice", text));
         if (!report.corruption().setAside().isEmpty()) {
             note.accept(
@@ -247,7 +261,9 @@ final class SafetyTexts {
     private static Stream<Text> corruptShards(String name, CorruptionDocument corruption) {
         return corruption.shards().stream()
                 .flatMap(shard ->
-                        text("%s has a corrupt %s: %s. Its recovery is automatic.", name, shard.file(), shard.problem()));
+                        text(
+                                "%s has a corrupt %s: %s. Its recovery is automatic.",
+                                name, shard.file(), shard.problem()));
     }
 
     private static Text hints(String holders, long hints, String target) {
@@ -304,11 +320,15 @@ final class SafetyTexts {
     }
 
     private static String join(List<?> members) {
-        return members.stream().map(Object::toString).sorted(BY_NAME).collect(Collectors.joining(", "));
+        return members.stream()
+                .map(Object::toString)
+                .sorted(BY_NAME)
+                .collect(Collectors.joining(", "));
     }
 
     private static String padNumbers(String name) {
         return NUMBER.matcher(name)
-                .replaceAll(number -> "0".repeat(NodeId.MAX_LENGTH - number.group().length()) + number.group());
+                .replaceAll(number ->
+                        "0".repeat(NodeId.MAX_LENGTH - number.group().length()) + number.group());
     }
 }

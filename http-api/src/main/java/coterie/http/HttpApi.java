@@ -11,7 +11,6 @@ import coterie.http.admin.BackupRoutes;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.MemberAddresses;
 import coterie.http.admin.NodeStatus;
-import coterie.http.admin.RepairStatus;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
 import coterie.http.edge.ClusterHeader;
@@ -21,6 +20,7 @@ import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.keys.RequestHeaders;
 import coterie.http.keys.StrongKeyHeaders;
+import coterie.node.status.RepairService;
 import coterie.ring.ClusterId;
 import coterie.storage.memory.NodeMemory;
 import coterie.telemetry.Meters;
@@ -74,7 +74,7 @@ public final class HttpApi {
             ClusterId clusterId,
             MemberAddresses addresses,
             NodeStatus status,
-            RepairStatus repair,
+            RepairService repair,
             BackupSource backups,
             ReportService reports,
             Supplier<List<WriteSample>> samples,

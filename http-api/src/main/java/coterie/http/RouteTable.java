@@ -34,11 +34,10 @@ import coterie.http.admin.FencingFloorRoutes;
 import coterie.http.admin.LocalReports;
 import coterie.http.admin.MemberRoutes;
 import coterie.http.admin.MetadataProposer;
+import coterie.http.admin.NodeGauges;
 import coterie.http.admin.NodeRoutes;
 import coterie.http.admin.QuorumRoutes;
-import coterie.http.admin.RepairRoutes;
 import coterie.http.admin.ReportRoutes;
-import coterie.http.admin.StrongKeyGauges;
 import coterie.http.admin.TokenRestoreRoute;
 import coterie.http.admin.TokenRoutes;
 import coterie.http.admin.UpgradeRoutes;
@@ -273,11 +272,7 @@ final class RouteTable {
         routes.at("/v1/cluster/preference-list", onGetOrHead(STATUS, cluster::preferenceList));
 
         MemberRoutes members =
-                new MemberRoutes(
-                        dependencies.cluster(),
-                        proposer,
-                        dependencies.status(),
-                        dependencies.repair());
+                new MemberRoutes(dependencies.cluster(), proposer, dependencies.repair());
         routes.at("/v1/cluster/members/{id}", on(PATCH, ADMIN, forMembership(members::patch)));
         routes.at("/v1/cluster/members/{id}/leave", on(POST, ADMIN, forMembership(members::leave)));
         routes.at(
@@ -323,29 +318,29 @@ final class RouteTable {
     }
 
     private void registerNodeRoutes() {
-        RepairRoutes repair =
-                new RepairRoutes(
+        NodeGauges gauges =
+                new NodeGauges(
                         dependencies.cluster(),
                         dependencies.changes(),
-                        dependencies.repair(),
-                        dependencies.meters());
-        repair.registerMetrics(dependencies.meters());
-        routes.at(
-                "/v1/anti-entropy",
-                onGetOrHead(STATUS, withoutQueryParameters(repair::antiEntropy)),
-                on(POST, ADMIN, withoutQueryParameters(repair::startRound)));
-        routes.at("/v1/hints", onGetOrHead(STATUS, withoutQueryParameters(repair::hints)));
-
+                        dependencies.status(),
+                        dependencies.strong(),
+                        dependencies.gate(),
+                        dependencies.registry());
         NodeRoutes node =
                 new NodeRoutes(
                         dependencies.cluster(),
                         dependencies.status(),
+                        dependencies.repair(),
+                        dependencies.strong(),
                         dependencies.backups(),
-                        repair,
-                        new StrongKeyGauges(dependencies.cluster(), dependencies.strong()),
                         dependencies.gate(),
                         meter,
-                        dependencies.registry());
+                        gauges);
+        routes.at(
+                "/v1/anti-entropy",
+                onGetOrHead(STATUS, withoutQueryParameters(node::antiEntropy)),
+                on(POST, ADMIN, withoutQueryParameters(node::startRound)));
+        routes.at("/v1/hints", onGetOrHead(STATUS, withoutQueryParameters(node::hints)));
         routes.at("/v1/node", onGetOrHead(STATUS, withoutQueryParameters(node::node)));
         routes.at(
                 "/v1/node/compaction",
@@ -353,8 +348,8 @@ final class RouteTable {
                 on(POST, ADMIN, whenReady(withoutQueryParameters(node::startCompaction))));
         routes.at(
                 "/v1/node/scrub",
-                onGetOrHead(STATUS, withoutQueryParameters(repair::scrub)),
-                on(POST, ADMIN, whenReady(withoutQueryParameters(repair::startScrub))));
+                onGetOrHead(STATUS, withoutQueryParameters(node::scrub)),
+                on(POST, ADMIN, whenReady(withoutQueryParameters(node::startScrub))));
         routes.at("/metrics", onGetOrHead(STATUS, withoutQueryParameters(node::metrics)));
         routes.at("/health/live", onGetOrHead(OTHER, withoutQueryParameters(node::live)));
         Router.Endpoint ready =
@@ -368,7 +363,7 @@ final class RouteTable {
                         OTHER,
                         withoutQueryParameters(
                                 exchange -> exchange.end(200, HttpExchange.JSON_TYPE, openApi))));
-        registerConsoleRoutes(repair);
+        registerConsoleRoutes();
     }
 
     private void registerBackupRoutes() {
@@ -395,11 +390,12 @@ final class RouteTable {
                 on(GET, STATUS, whenReady(withoutQueryParameters(backups::restoreConstraints))));
     }
 
-    private void registerConsoleRoutes(RepairRoutes repair) {
+    private void registerConsoleRoutes() {
         MemberReports members = new MemberReports(dependencies.reports(), dependencies.cluster());
         new LocalReports(
                         vertx,
                         dependencies.cluster(),
+                        dependencies.changes(),
                         dependencies.status(),
                         dependencies.repair(),
                         dependencies.strong(),
@@ -408,8 +404,7 @@ final class RouteTable {
                         dependencies.gate(),
                         meter,
                         usage,
-                        admission,
-                        repair)
+                        admission)
                 .registerWith(members);
         ReportRoutes reports =
                 new ReportRoutes(

@@ -20,6 +20,11 @@ class FailuresPageTest {
         Finding failed = new Finding.SickDisk(new NodeId("n3"), Health.DISK_FAILED);
 
         assertThat(ManualPage.named("failures").section("## A slow, hung or failed disk"))
-                .contains("  " + SafetyTexts.describe(failed, Map.of()).findFirst().orElseThrow().text());
+                .contains(
+                        "  "
+                                + SafetyTexts.describe(failed, Map.of())
+                                        .findFirst()
+                                        .orElseThrow()
+                                        .text());
     }
 }

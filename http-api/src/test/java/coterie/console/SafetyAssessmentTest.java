@@ -151,7 +151,12 @@ class SafetyAssessmentTest {
         setReport("n2", report(false, List.of(hints), Map.of(), StrongStatus.NONE));
 
         assertThat(assess(6, 3).summary())
-                .extracting(Reason::verdict, Reason::kind, Reason::member, Reason::target, Reason::count)
+                .extracting(
+                        Reason::verdict,
+                        Reason::kind,
+                        Reason::member,
+                        Reason::target,
+                        Reason::count)
                 .containsExactly(tuple(Verdict.DEGRADED, "hints", null, "n3", 34L));
     }
 
@@ -164,7 +169,10 @@ class SafetyAssessmentTest {
                         .map(type -> type.getSimpleName().replaceAll("(.)([A-Z])", "$1-$2"));
         Stream<String> faults = Stream.of(MemberFault.values()).map(Json::enumLabel);
         try (InputStream in = getClass().getResourceAsStream("/coterie/http/openapi.json")) {
-            assertThat(Json.parseObject(in.readAllBytes()).at("/components/schemas/Reason").toString())
+            assertThat(
+                            Json.parseObject(in.readAllBytes())
+                                    .at("/components/schemas/Reason")
+                                    .toString())
                     .contains(
                             Stream.concat(findings, faults)
                                     .map(kind -> "`" + kind.toLowerCase(Locale.ROOT) + "`")

@@ -79,7 +79,7 @@ public final class ApiServer implements AutoCloseable {
 
     public final FakeStore store;
     public final FakeFeeds feeds = new FakeFeeds();
-    public final FakeRepairStatus repair = new FakeRepairStatus();
+    public final FakeRepairService repair = new FakeRepairService(this::statistics);
     public final ReadinessGate gate = new ReadinessGate("starting");
     public final PrometheusMeterRegistry registry =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -349,32 +349,29 @@ public final class ApiServer implements AutoCloseable {
         public long freeBytes() {
             return 1 << 20;
         }
+    }
 
-        @Override
-        public void storage(Consumer<List<StorageStatistics>> listener) {
-            listener.accept(
-                    List.of(
-                            new StorageStatistics(
-                                    7,
-                                    0,
-                                    4096,
-                                    1024,
-                                    0,
-                                    65536,
-                                    1,
-                                    StorageStatistics.SlowReads.NONE,
-                                    2,
-                                    3,
-                                    0,
-                                    0,
-                                    0,
-                                    0,
-                                    0,
-                                    isFull,
-                                    hasDiskFailure,
-                                    null,
-                                    List.of())));
-        }
+    private StorageStatistics statistics() {
+        return new StorageStatistics(
+                7,
+                0,
+                4096,
+                1024,
+                0,
+                65536,
+                1,
+                StorageStatistics.SlowReads.NONE,
+                2,
+                3,
+                0,
+                0,
+                0,
+                0,
+                0,
+                isFull,
+                hasDiskFailure,
+                null,
+                List.of());
     }
 
     /** Returns this node's report for every member except n3, which is unreachable. */

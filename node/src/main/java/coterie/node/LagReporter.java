@@ -7,7 +7,7 @@ import coterie.cluster.status.LagReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Builds this node's {@link LagReport}. Runs on the first shard's mailbox. */
 final class LagReporter {
@@ -16,7 +16,6 @@ final class LagReporter {
     private static final long BURST_NANOS = 500_000_000L;
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    private final Shards shards;
     private final MetadataLog log;
     private final Environment environment;
 
@@ -24,7 +23,6 @@ final class LagReporter {
     private final TreeMap<Long, Long> changedAtNanos = new TreeMap<>();
 
     LagReporter(Shards shards, MetadataLog log) {
-        this.shards = shards;
         this.log = log;
         this.environment = shards.first().context().environment();
 
@@ -49,17 +47,14 @@ final class LagReporter {
         }
     }
 
-    /** The listener is called on a shard's mailbox. */
-    void report(Consumer<LagReport> listener) {
+    /** Reads the state of the metadata now. The function adds the lags that the shards report. */
+    Function<List<Lag>, LagReport> beginReport() {
         long nowNanos = environment.nanos();
         List<LagReport.Change> changes = new ArrayList<>();
         changedAtNanos.forEach((slot, nanos) ->
                 changes.add(new LagReport.Change(slot, (nowNanos - nanos) / NANOS_PER_MILLI)));
         long nextSlot = nextUnstoredSlot();
-        List<Lag> lags = new ArrayList<>();
-        shards.visitInTurn(
-                shard -> shard.reportLag(lags::add),
-                () -> listener.accept(new LagReport(Lag.longest(lags), nextSlot, changes)));
+        return lags -> new LagReport(Lag.longest(lags), nextSlot, changes);
     }
 
     private long nextUnstoredSlot() {

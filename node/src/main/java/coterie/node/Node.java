@@ -621,11 +621,6 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         return firstShard.reporting();
     }
 
-    /** The current combined rate limit of all shards for background work. */
-    public long backgroundBytesPerSecond() {
-        return shards.stream().mapToLong(shard -> shard.context().budget().bytesPerSecond()).sum();
-    }
-
     /** The budget for background work that runs on the first shard's mailbox. */
     public BackgroundBudget firstShardBudget() {
         return firstShard.context().budget();

@@ -3,35 +3,46 @@ package coterie.node;
 import coterie.cluster.environment.Environment;
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.shard.ShardContext;
+import coterie.cluster.status.Lag;
 import coterie.cluster.status.LagReport;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.cluster.status.ReadCheckReport;
 import coterie.node.migration.HintDrain;
 import coterie.node.safety.MemberSafety;
+import coterie.node.status.NodeSnapshot;
+import coterie.node.status.RepairService;
 import coterie.replication.hint.HintAges;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.storage.HintBacklog;
+import coterie.storage.StorageEngine;
+import coterie.storage.StorageStatistics;
+import coterie.storage.merkle.TreeQuery;
 import coterie.storage.row.PendingRepair;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Holds the background tasks that run once for each node, on its first shard: the timer of
  * anti-entropy rounds, the reports of lag and hint ages, and the waits that end a change of n or w.
  * It also starts repairs and scrubs on all shards, and sums their status.
  */
-public final class NodeRepair {
+public final class NodeRepair implements RepairService {
 
     private final Shards shards;
     private final AntiEntropyTimer timer;
@@ -71,26 +82,72 @@ public final class NodeRepair {
         hintDrain.onMetadataChanged();
     }
 
-    /** Reports {@link MemberSafety#uncopied}. The listener is called on a shard's mailbox. */
-    public void reportUncopied(Consumer<Map<String, Set<Integer>>> listener) {
-        shards.first().post(() -> changeDrain.report(listener));
+    @Override
+    public void snapshot(Consumer<NodeSnapshot> listener) {
+        Shard first = shards.first();
+        first.post(
+                () -> changeDrain.report(uncopied -> first.post(() -> visit(uncopied, listener))));
     }
 
-    /**
-     * Immediately starts a round of anti-entropy repair over every partition and peer.
-     *
-     * @param listener receives the round's number, on a shard's mailbox
-     */
+    /** Starts on the first shard's mailbox. */
+    private void visit(Map<String, Set<Integer>> uncopied, Consumer<NodeSnapshot> listener) {
+        ShardContext first = shards.first().context();
+        Function<List<Lag>, LagReport> lagReport = lagReporter.beginReport();
+        List<StorageStatistics> storage = new ArrayList<>();
+        List<PeerRepairStatus> sessions = new ArrayList<>();
+        List<Lag> lags = new ArrayList<>();
+        // A hint that is dropped becomes a pending repair, so the hints are read before those.
+        shards.visitInTurn(
+                shard -> {
+                    storage.add(shard.context().engine().statistics());
+                    sessions.addAll(shard.ordinaryShard().antiEntropy().peerStatuses());
+                    shard.reportLag(lags::add);
+                },
+                () ->
+                        listener.accept(
+                                new NodeSnapshot(
+                                        first.environment().wallMillis(),
+                                        List.copyOf(storage),
+                                        List.copyOf(sessions),
+                                        lagReport.apply(lags),
+                                        Collections.unmodifiableMap(uncopied),
+                                        hintsByTarget(),
+                                        MemberSafety.unverifiedBy(first.self(), pendingRepairs()),
+                                        antiEntropyStatus(),
+                                        scrubStatus(),
+                                        backgroundBytesPerSecond())));
+    }
+
+    private Stream<HintBacklog> hints() {
+        return shards.stream().flatMap(shard -> shard.context().engine().hintBacklogs().stream());
+    }
+
+    private List<HintBacklog> hintsByTarget() {
+        Map<NodeId, HintBacklog> targets = new TreeMap<>();
+        hints().forEach(backlog -> targets.merge(backlog.target(), backlog, HintBacklog::plus));
+        return List.copyOf(targets.values());
+    }
+
+    private long backgroundBytesPerSecond() {
+        return shards.stream().mapToLong(shard -> shard.context().budget().bytesPerSecond()).sum();
+    }
+
+    @Override
+    public void checkTrees(PartitionId partition, Consumer<Boolean> listener) {
+        Shard shard = shards.of(partition);
+        StorageEngine engine = shard.context().engine();
+        shard.post(() ->
+                engine.readTreeNode(
+                        TreeQuery.root(partition, 1),
+                        root -> listener.accept(root != null && root.trusted())));
+    }
+
+    @Override
     public void startRound(IntConsumer listener) {
         shards.first().post(() -> listener.accept(timer.startRound()));
     }
 
-    /** Reports the writes that replicas may lack. The listener is called on a shard's mailbox. */
-    public void reportLag(Consumer<LagReport> listener) {
-        shards.first().post(() -> lagReporter.report(listener));
-    }
-
-    /** Sums the shards' recent read checks. The listener is called on a shard's mailbox. */
+    @Override
     public void reportReadChecks(Consumer<ReadCheckReport> listener) {
         int percent = shards.first().context().settings().readCheckPercent();
         List<ReadCheckCount> counts = new ArrayList<>();
@@ -108,7 +165,7 @@ public final class NodeRepair {
                                         List.copyOf(weakened))));
     }
 
-    /** The progress of the latest round of anti-entropy repair. */
+    @Override
     public AntiEntropyStatus antiEntropyStatus() {
         return shards.stream()
                 .map(shard -> shard.ordinaryShard().antiEntropy().status())
@@ -116,37 +173,12 @@ public final class NodeRepair {
                 .orElse(AntiEntropyStatus.NONE);
     }
 
-    /**
-     * Collects the repair status of each partition with each peer.
-     *
-     * @param listener receives the statuses on a shard's mailbox, ordered by shard, partition and
-     *     peer
-     */
-    public void peerStatuses(Consumer<List<PeerRepairStatus>> listener) {
-        List<PeerRepairStatus> statuses = new ArrayList<>();
-        shards.visitInTurn(
-                shard -> statuses.addAll(shard.ordinaryShard().antiEntropy().peerStatuses()),
-                () -> listener.accept(List.copyOf(statuses)));
-    }
-
-    /** Starts a pass of the scrub on all shards, and then calls back on one of their mailboxes. */
+    @Override
     public void startScrub(Runnable onStarted) {
-        startScrub(0, onStarted);
+        shards.visitInTurn(shard -> shard.ordinaryShard().scrub().startUrgentPass(), onStarted);
     }
 
-    private void startScrub(int shard, Runnable onStarted) {
-        shards.get(shard)
-                .post(() -> {
-                    shards.get(shard).ordinaryShard().scrub().startUrgentPass();
-                    if (shard + 1 == shards.size()) {
-                        onStarted.run();
-                    } else {
-                        startScrub(shard + 1, onStarted);
-                    }
-                });
-    }
-
-    /** The progress of the scan for corruption. */
+    @Override
     public ScrubStatus scrubStatus() {
         return shards.stream()
                 .map(shard -> shard.ordinaryShard().scrub().status())
@@ -174,14 +206,11 @@ public final class NodeRepair {
             return HintAges.UNKNOWN;
         }
         Environment environment = shards.first().context().environment();
-        List<HintBacklog> hints =
-                shards.stream()
-                        .flatMap(shard -> shard.context().engine().hintBacklogs().stream())
-                        .toList();
-        return hintAges.oldestAgeMillis(environment.nanos(), environment.wallMillis(), hints);
+        return hintAges.oldestAgeMillis(
+                environment.nanos(), environment.wallMillis(), hints().toList());
     }
 
-    /** See {@link LossAcceptance}. The listener is called on a shard's mailbox. */
+    @Override
     public void acceptLosses(long timeoutNanos, Consumer<LossAcceptance.Result> listener) {
         shards.first()
                 .post(() ->

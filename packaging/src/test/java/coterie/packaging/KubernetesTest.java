@@ -282,7 +282,9 @@ class KubernetesTest {
         Files.writeString(directory.resolve("rounds"), rounds);
         for (Verdict verdict : Verdict.values()) {
             List<Reason> reasons =
-                    List.of(new Reason(verdict, "Wait.", kind, null, null, null), new Reason(Verdict.SAFE, "A note.", "advice", "n1", null, null));
+                    List.of(
+                            new Reason(verdict, "Wait.", kind, null, null, null),
+                            new Reason(Verdict.SAFE, "A note.", "advice", "n1", null, null));
             Files.write(
                     directory.resolve(verdict + ".json"),
                     Json.bytes(

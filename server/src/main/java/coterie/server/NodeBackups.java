@@ -8,9 +8,9 @@ import coterie.features.strong.replica.StrongPlacement;
 import coterie.http.admin.BackupRoutes;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.PreparedBackup;
-import coterie.http.admin.RepairStatus;
 import coterie.http.edge.ReadinessGate;
 import coterie.node.Node;
+import coterie.node.status.NodeSnapshot;
 import coterie.replication.rollback.PurgeWatermark;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
@@ -37,7 +37,6 @@ record NodeBackups(
         Node cluster,
         Storage storage,
         MetadataLogService metadataService,
-        RepairStatus repair,
         LegacyPurgeTimes legacyPurges,
         LastBackup lastBackup,
         ReadinessGate gate)
@@ -79,7 +78,7 @@ record NodeBackups(
         private final String pauseId;
         private final long epoch = currentEpoch();
         private final String ring = ringFingerprint(cluster.metadata());
-        private final RepairStatus.RepairState repairState = await(repair::collectRepairState);
+        private final NodeSnapshot status = await(cluster.repair()::snapshot);
         private final DirectorySnapshot snapshot;
         private final CompletableFuture<Snapshot> metadataLog = new CompletableFuture<>();
         private BackupFile.@Nullable Manifest manifest;
@@ -169,7 +168,7 @@ record NodeBackups(
                     storage.createdByRelease(),
                     ring,
                     System.currentTimeMillis(),
-                    repairState.neverVerified() > 0 ? 0 : repairState.oldestVerifiedAtMillis(),
+                    status.verification().completeAtMillis(),
                     pauseId,
                     Math.max(0, cluster.clock().millis()),
                     StrongPlacement.canParticipate(

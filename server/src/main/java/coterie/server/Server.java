@@ -33,7 +33,6 @@ import coterie.server.directory.StartException;
 import coterie.server.dynamodb.DynamoEndpoint;
 import coterie.server.migration.LegacyPurgeTimes;
 import coterie.server.timeline.Timeline;
-import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.LockedDirectory;
 import coterie.telemetry.Meters;
@@ -232,11 +231,6 @@ public final class Server {
 
     private HttpApi.Dependencies apiDependencies(
             ClusterId clusterId, Storage storage, PrometheusMeterRegistry registry) {
-        RepairView repair =
-                new RepairView(
-                        node,
-                        stores.engines(),
-                        transport.shards().stream().<Mailbox>map(ShardLoop::mailbox).toList());
         WriteSampler sampler = new WriteSampler(node.ordinaryKeys(), node, System::nanoTime);
         return new HttpApi.Dependencies(
                 sampler,
@@ -247,13 +241,12 @@ public final class Server {
                 clusterId,
                 new KnownAddresses(identity, ownAddress, node, transport),
                 stores,
-                repair,
+                node.repair(),
                 new NodeBackups(
                         clusterId,
                         node,
                         storage,
                         metadataService,
-                        repair,
                         legacyPurges,
                         new LastBackup(storage.lastBackupFile()),
                         gate),

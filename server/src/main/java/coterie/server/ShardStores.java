@@ -6,7 +6,6 @@ import coterie.http.admin.NodeStatus;
 import coterie.server.directory.StartException;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageEngine;
-import coterie.storage.StorageStatistics;
 import coterie.storage.lmdb.DataDirectory;
 import coterie.storage.lmdb.ShardRecovery;
 import java.io.File;
@@ -18,9 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -133,28 +129,6 @@ final class ShardStores implements NodeStatus {
     @Override
     public long freeBytes() throws IOException {
         return Files.getFileStore(directory).getUsableSpace();
-    }
-
-    @Override
-    public void storage(Consumer<List<StorageStatistics>> listener) {
-        AtomicReferenceArray<StorageStatistics> results =
-                new AtomicReferenceArray<>(engines.size());
-        AtomicInteger remaining = new AtomicInteger(engines.size());
-        for (int i = 0; i < engines.size(); i++) {
-            int shard = i;
-            loops.get(i)
-                    .mailbox()
-                    .post(() -> {
-                        results.set(shard, engines.get(shard).statistics());
-                        if (remaining.decrementAndGet() == 0) {
-                            List<StorageStatistics> statistics = new ArrayList<>();
-                            for (int j = 0; j < results.length(); j++) {
-                                statistics.add(results.get(j));
-                            }
-                            listener.accept(statistics);
-                        }
-                    });
-        }
     }
 
     /**

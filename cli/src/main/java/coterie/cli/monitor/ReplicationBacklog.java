@@ -95,10 +95,7 @@ final class ReplicationBacklog {
     }
 
     private List<String> hintLines() {
-        return new TextTable<>(
-                        repairs.size() > MAX_DETAILED_MEMBERS
-                                ? hintsByTarget()
-                                : hints)
+        return new TextTable<>(repairs.size() > MAX_DETAILED_MEMBERS ? hintsByTarget() : hints)
                 .column("HINTS FOR", row -> row.hints().target())
                 .column("HELD BY", HintRow::holder)
                 .column("HINTS", row -> row.hints().hints())

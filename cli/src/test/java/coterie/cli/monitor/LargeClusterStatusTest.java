@@ -207,7 +207,8 @@ class LargeClusterStatusTest {
         ObjectNode safety = JSON.valueToTree(assessment());
         if (isPreviousRelease) {
             safety.remove("summary");
-            safety.path("reasons").forEach(reason -> ((ObjectNode) reason).retain("verdict", "text"));
+            safety.path("reasons")
+                    .forEach(reason -> ((ObjectNode) reason).retain("verdict", "text"));
         }
         return safety.toString();
     }

@@ -2,17 +2,19 @@ package coterie.http.admin;
 
 import coterie.advice.WriteSample;
 import coterie.cluster.api.StrongKeys;
+import coterie.cluster.membership.ClusterChanges;
 import coterie.cluster.membership.ClusterView;
 import coterie.cluster.status.Health;
-import coterie.cluster.status.LagReport;
 import coterie.cluster.status.ReadCheckReport;
 import coterie.console.MemberReports;
+import coterie.console.RegionStatus;
 import coterie.console.SafetyAssessment;
 import coterie.console.SafetyReport;
 import coterie.console.StorageReport;
 import coterie.console.TrafficReport;
 import coterie.console.UsageReport;
 import coterie.document.ClusterDocument;
+import coterie.document.HintsDocument;
 import coterie.document.NodeDocument;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ReadinessGate;
@@ -20,7 +22,8 @@ import coterie.http.protocol.Json;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.SlowedMeter;
 import coterie.http.usage.UsageMeter;
-import coterie.replication.repair.ScrubStatus;
+import coterie.node.status.NodeSnapshot;
+import coterie.node.status.RepairService;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -43,16 +46,16 @@ import java.util.stream.Collectors;
 public record LocalReports(
         Vertx vertx,
         ClusterView cluster,
+        ClusterChanges changes,
         NodeStatus status,
-        RepairStatus repairStatus,
+        RepairService repair,
         StrongKeys strongKeys,
         BackupSource backups,
         Supplier<List<WriteSample>> samples,
         ReadinessGate gate,
         RequestMeter meter,
         UsageMeter usage,
-        AdmissionControl admission,
-        RepairRoutes repairRoutes) {
+        AdmissionControl admission) {
 
     static final MemberReports.Topic<BucketNames> BUCKETS =
             new MemberReports.Topic<>("buckets", BucketNames.class);
@@ -130,42 +133,36 @@ public record LocalReports(
     /** Ends on a worker, so that the report is not serialized on a shard. */
     private CompletableFuture<ReadCheckReport> readChecks() {
         CompletableFuture<ReadCheckReport> report = new CompletableFuture<>();
-        repairStatus.reportReadChecks(report::complete);
+        repair.reportReadChecks(report::complete);
         return report.thenCompose(counts -> onWorker(() -> counts));
     }
 
+    private CompletableFuture<NodeSnapshot> snapshot() {
+        CompletableFuture<NodeSnapshot> snapshot = new CompletableFuture<>();
+        repair.snapshot(snapshot::complete);
+        return snapshot;
+    }
+
     private CompletableFuture<StorageReport> storage() {
-        CompletableFuture<Long> keys = new CompletableFuture<>();
-        status.storage(
-                shards -> keys.complete(shards.stream().mapToLong(StorageStatistics::keys).sum()));
-        return keys.thenCompose(count ->
-                fromDisk(() ->
-                        new StorageReport(
-                                status.version(), count, status.diskBytes(), status.freeBytes())));
+        return snapshot()
+                .thenApply(node -> node.sum(StorageStatistics::keys))
+                .thenCompose(keys ->
+                        fromDisk(() ->
+                                new StorageReport(
+                                        status.version(),
+                                        keys,
+                                        status.diskBytes(),
+                                        status.freeBytes())));
     }
 
     private CompletableFuture<SafetyReport> safety() {
-        CompletableFuture<List<StorageStatistics>> storage = new CompletableFuture<>();
-        CompletableFuture<RepairStatus.RepairState> repairState = new CompletableFuture<>();
-        CompletableFuture<LagReport> lag = new CompletableFuture<>();
-        CompletableFuture<Map<String, Set<Integer>>> uncopied = new CompletableFuture<>();
-        repairStatus.reportUncopied(uncopied::complete);
-        status.storage(storage::complete);
-        repairStatus.collectRepairState(repairState::complete);
-        repairStatus.reportLag(lag::complete);
-        return CompletableFuture.allOf(storage, repairState, lag, uncopied)
-                .thenApply(_ ->
-                        safety(storage.join(), repairState.join(), lag.join(), uncopied.join()));
+        return snapshot().thenApply(this::safety);
     }
 
-    private SafetyReport safety(
-            List<StorageStatistics> storage,
-            RepairStatus.RepairState repairState,
-            LagReport lag,
-            Map<String, Set<Integer>> uncopied) {
+    private SafetyReport safety(NodeSnapshot node) {
+        List<StorageStatistics> storage = node.storage();
         Map<Integer, Long> verifiedAtMillis = new TreeMap<>();
-        repairState
-                .sessions()
+        node.sessions()
                 .forEach(session ->
                         verifiedAtMillis.merge(
                                 session.partition().value(),
@@ -178,31 +175,30 @@ public record LocalReports(
                         .filter(partition -> storage.get(shards.shardOf(partition)).stopped())
                         .map(PartitionId::value)
                         .collect(Collectors.toSet());
-        ScrubStatus scrub = repairStatus.scrub();
         return new SafetyReport(
                 gate.closedReason() == null,
-                storage.stream().anyMatch(StorageStatistics::full),
+                node.isFull(),
                 stopped,
-                storage.stream().mapToLong(StorageStatistics::divergedUpdates).sum(),
-                repairRoutes.hintTargets(),
-                repairRoutes.unverifiedByMember(),
+                node.sum(StorageStatistics::divergedUpdates),
+                HintsDocument.of(node).targets(),
+                node.unverified(),
                 verifiedAtMillis,
-                repairStatus.antiEntropy(),
+                node.antiEntropy(),
                 strongKeys.strongStatus(),
                 cluster.membersAwaitedForRollbackCheck().stream().map(NodeId::value).toList(),
                 cluster.clockStatus(),
-                repairRoutes.regions(repairState),
+                RegionStatus.of(node, cluster, changes),
                 status.corruption(),
-                scrub.unrepaired() + scrub.lost().count(),
-                scrub.lost().count(),
+                node.unrepairedRows(),
+                node.scrub().lost().count(),
                 storage.stream()
                         .flatMap(shard -> shard.mapsShortOfIdSpace().stream())
                         .map(Key::bucket)
                         .distinct()
                         .toList(),
                 cluster.healthOf(cluster.self()),
-                lag,
-                uncopied,
+                node.lag(),
+                node.uncopied(),
                 status.advice(),
                 status.hasExpiredCertificate());
     }

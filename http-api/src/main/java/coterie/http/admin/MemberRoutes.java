@@ -15,6 +15,7 @@ import coterie.http.protocol.ProblemCode;
 import coterie.http.protocol.QueryParameters;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.http.protocol.RequestTarget;
+import coterie.node.status.RepairService;
 import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -53,18 +54,12 @@ public final class MemberRoutes {
 
     private final ClusterView cluster;
     private final MetadataProposer proposer;
-    private final NodeStatus status;
-    private final RepairStatus repair;
+    private final RepairService repair;
 
-    public MemberRoutes(
-            ClusterView cluster,
-            MetadataProposer proposer,
-            NodeStatus status,
-            RepairStatus repair) {
+    public MemberRoutes(ClusterView cluster, MetadataProposer proposer, RepairService repair) {
         this.repair = repair;
         this.cluster = cluster;
         this.proposer = proposer;
-        this.status = status;
     }
 
     /** Builds the plan document of an accepted change, and delivers it on any thread. */
@@ -483,7 +478,7 @@ public final class MemberRoutes {
             Function<ClusterMetadata, RingChange> change,
             ClusterMetadata before) {
         return (after, onReady) ->
-                status.storage(storage ->
+                repair.snapshot(node ->
                         exchange.runOnEventLoop(() ->
                                 onReady.accept(
                                         RingPlan.of(
@@ -491,7 +486,7 @@ public final class MemberRoutes {
                                                 before,
                                                 after,
                                                 cluster.self(),
-                                                storage))));
+                                                node.storage()))));
     }
 
     private void proposeOrDryRun(
@@ -542,9 +537,11 @@ public final class MemberRoutes {
     private void rejectIfReachable(NodeId id, boolean force) {
         boolean isReachable = id.equals(cluster.self()) || cluster.isReachable(id);
         if (isReachable && !force && cluster.metadata().membership().member(id) != null) {
-            String advice = "use leave, so that it hands over its data, or use force to abandon its data";
+            String advice =
+                    "use leave, so that it hands over its data, or use force to abandon its data";
             throw new RequestRejectedException(
-                    Problem.of(ProblemCode.CONFLICT, id + " is reachable: " + advice).with("option", "force"));
+                    Problem.of(ProblemCode.CONFLICT, id + " is reachable: " + advice)
+                            .with("option", "force"));
         }
     }
 

@@ -1,211 +1,202 @@
 package coterie.http.admin;
 
+import coterie.cluster.api.StrongKeys;
 import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.cluster.metadata.StrongKeyMetadata;
 import coterie.cluster.status.Health;
+import coterie.document.HintsDocument;
 import coterie.document.NodeDocument;
+import coterie.document.NodeDocument.Trees;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.Problem;
 import coterie.http.protocol.RequestTarget;
 import coterie.http.usage.RequestMeter;
-import coterie.ring.NodeId;
+import coterie.node.status.NodeSnapshot;
+import coterie.node.status.NodeSnapshot.Verification;
+import coterie.node.status.RepairService;
+import coterie.replication.repair.PeerRepairStatus;
+import coterie.replication.repair.ScrubStatus;
+import coterie.ring.PartitionId;
 import coterie.storage.StorageStatistics;
-import coterie.telemetry.Meters;
-import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.Tags;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Handles {@code /v1/node}, {@code /health} and {@code /metrics}, which report this node's status.
- */
-public final class NodeRoutes {
+/** Handles the routes that report this node's status, and those that start its maintenance. */
+public record NodeRoutes(
+        ClusterView cluster,
+        NodeStatus status,
+        RepairService repair,
+        StrongKeys strongKeys,
+        BackupSource backups,
+        ReadinessGate gate,
+        RequestMeter meter,
+        NodeGauges gauges) {
 
     private static final CharSequence METRICS_TYPE =
             HttpHeaders.createOptimized("text/plain; version=0.0.4; charset=utf-8");
 
-    private final ClusterView cluster;
-    private final NodeStatus status;
-    private final BackupSource backups;
-    private final RepairRoutes repairRoutes;
-    private final StrongKeyGauges strongGauges;
-    private final ReadinessGate gate;
-    private final RequestMeter meter;
-    private final PrometheusMeterRegistry registry;
-    private final Meters meters;
-    private final MultiGauge peerLatencies;
-    private volatile List<StorageStatistics> latestStatistics = List.of();
+    /** A shard's writer may be waiting for the disk. Its trees are then not counted. */
+    private static final long TREE_TIMEOUT_MILLIS = 400;
 
-    public NodeRoutes(
-            ClusterView cluster,
-            NodeStatus status,
-            BackupSource backups,
-            RepairRoutes repairRoutes,
-            StrongKeyGauges strongGauges,
-            ReadinessGate gate,
-            RequestMeter meter,
-            PrometheusMeterRegistry registry) {
-        this.cluster = cluster;
-        this.status = status;
-        this.backups = backups;
-        this.repairRoutes = repairRoutes;
-        this.strongGauges = strongGauges;
-        this.gate = gate;
-        this.meter = meter;
-        this.registry = registry;
-        this.meters = new Meters(registry);
-        this.peerLatencies =
-                meters.multiGauge(
-                        "coterie.peer.latency.seconds",
-                        "The estimated 95th percentile of reads from a peer; 0 if disconnected");
-        strongGauges.registerMetrics(meters);
-        registerMetrics();
-        registerSlowReadMetrics();
-        for (Health health : Health.values()) {
-            meters.gauge(
-                    "coterie.health",
-                    "1 for the node's current health, and 0 for the other states",
-                    () -> cluster.healthOf(cluster.self()) == health ? 1 : 0,
-                    "state",
-                    Json.enumLabel(health));
-        }
-    }
-
-    private void registerMetrics() {
-        gauge("coterie.storage.keys", "Records, including tombstones", StorageStatistics::keys);
-        gauge(
-                "coterie.storage.tombstones",
-                "Records that await a purge, as of the last flush",
-                StorageStatistics::tombstones);
-        gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
-        gauge(
-                "coterie.storage.reclaimable.bytes",
-                "Bytes of free pages, which a compaction would return to the disk",
-                StorageStatistics::reclaimableBytes);
-        gauge(
-                "coterie.storage.map.bytes",
-                "The size of LMDB's memory maps",
-                StorageStatistics::mapBytes);
-        counter("coterie.storage.reads", "Reads served since start", StorageStatistics::reads);
-        counter(
-                "coterie.storage.updates",
-                "Updates made durable since start",
-                StorageStatistics::updates);
-        counter(
-                "coterie.storage.commits",
-                "Transactions committed since start",
-                StorageStatistics::commits);
-        counter(
-                "coterie.storage.damaged.records",
-                "Records with a wrong checksum",
-                StorageStatistics::corruptRecords);
-        counter(
-                "coterie.storage.diverged.updates",
-                "Merges that conflicted with the stored record",
-                StorageStatistics::divergedUpdates);
-        gauge(
-                "coterie.storage.queued.updates",
-                "Updates waiting for the writer",
-                StorageStatistics::queuedUpdates);
-        gauge(
-                "coterie.storage.full.shards",
-                "Shards that reject writes because the disk is full",
-                shard -> shard.full() ? 1 : 0);
-        gauge(
-                "coterie.storage.stopped.shards",
-                "Shards that stopped after a disk failure",
-                shard -> shard.stopped() ? 1 : 0);
-        meters.gauge(
-                "coterie.storage.corrupt.shards",
-                "Stopped shards whose files are corrupt or unreadable",
-                () -> status.corruption().shards().size());
-        meters.gauge(
-                "coterie.storage.set.aside.shards",
-                "Directories of corrupt shards that were set aside",
-                () -> status.corruption().setAside().size());
-        meters.gauge(
-                "coterie.ready",
-                "1 while the node can serve requests for values",
-                () -> gate.notReadyReason() == null ? 1 : 0);
-    }
-
-    private void registerSlowReadMetrics() {
-        meters.counter(
-                "coterie.storage.deferred.reads",
-                "Reads that were repeated after another thread had waited for the disk",
-                () -> sum(latestStatistics, shard -> shard.slowReads().deferred()));
-        meters.counter(
-                "coterie.storage.blocking.reads",
-                "Reads that could block the event loop; all reads from LMDB if mincore is forbidden",
-                () -> sum(latestStatistics, shard -> shard.slowReads().blocking()));
-        meters.counter(
-                "coterie.storage.dropped.reads",
-                "Reads that got no response because too many were waiting for the disk",
-                () -> sum(latestStatistics, shard -> shard.slowReads().dropped()));
-    }
-
-    private void gauge(String name, String description, ToDoubleFunction<StorageStatistics> value) {
-        meters.gauge(name, description, () -> sum(latestStatistics, value));
-    }
-
-    private void counter(
-            String name, String description, ToDoubleFunction<StorageStatistics> value) {
-        meters.counter(name, description, () -> sum(latestStatistics, value));
-    }
-
-    /** Returns the node's statistics. */
     public void node(HttpExchange exchange) {
-        status.storage(shards ->
-                repairRoutes.refresh(
-                        exchange, () -> exchange.sendJson(200, node(exchange, shards))));
+        collect(exchange, (node, trees) -> exchange.sendJson(200, document(exchange, node, trees)));
     }
 
-    private NodeDocument node(HttpExchange exchange, List<StorageStatistics> shards) {
-        long backupSeconds = backups.lastCompletionSeconds();
+    /** The metrics are rendered on a worker thread, because that takes a few milliseconds. */
+    public void metrics(HttpExchange exchange) {
+        collect(
+                exchange,
+                (node, trees) ->
+                        exchange.runBlocking(
+                                () ->
+                                        gauges.scrape(node, trees.rebuilding())
+                                                .getBytes(StandardCharsets.UTF_8),
+                                text -> exchange.end(200, METRICS_TYPE, text)));
+    }
+
+    /** Calls the listener on the exchange's event loop. */
+    private void collect(HttpExchange exchange, BiConsumer<NodeSnapshot, Trees> listener) {
+        repair.snapshot(node ->
+                countTrees(
+                        node,
+                        trees -> exchange.runOnEventLoop(() -> listener.accept(node, trees))));
+    }
+
+    private void countTrees(NodeSnapshot node, Consumer<Trees> listener) {
+        List<CompletableFuture<Boolean>> checks =
+                node.sessions().stream()
+                        .map(PeerRepairStatus::partition)
+                        .distinct()
+                        .map(this::checkTrees)
+                        .toList();
+        var _ =
+                CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
+                        .completeOnTimeout(null, TREE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                        .thenRun(() -> {
+                            List<Boolean> results =
+                                    checks.stream()
+                                            .filter(CompletableFuture::isDone)
+                                            .map(CompletableFuture::join)
+                                            .toList();
+                            int trusted = Collections.frequency(results, true);
+                            listener.accept(new Trees(trusted, results.size() - trusted));
+                        });
+    }
+
+    private CompletableFuture<Boolean> checkTrees(PartitionId partition) {
+        CompletableFuture<Boolean> isTrusted = new CompletableFuture<>();
+        repair.checkTrees(partition, isTrusted::complete);
+        return isTrusted;
+    }
+
+    private NodeDocument document(HttpExchange exchange, NodeSnapshot node, Trees trees) {
+        HintsDocument hints = HintsDocument.of(node);
+        Verification verification = node.verification();
+        StrongKeyMetadata strong = cluster.metadata().strong();
         return new NodeDocument(
                 cluster.self().value(),
                 status.version(),
                 ProcessHandle.current().pid(),
                 status.uptime().toSeconds(),
                 gate.notReadyReason() == null,
-                storage(shards),
+                storage(node),
                 meter.responseCounts(),
-                repairRoutes.hintTargets(),
-                repairRoutes.unverified(),
-                repairRoutes.antiEntropyDocument(),
-                strongGauges.document(registry),
+                hints.targets(),
+                hints.unverified(),
+                new NodeDocument.AntiEntropy(
+                        node.antiEntropy(),
+                        trees,
+                        formatTime(verification.completeAtMillis()),
+                        verification.pending(),
+                        node.backgroundBytesPerSecond(),
+                        node.sessions().stream().map(NodeRoutes::session).toList()),
+                new NodeDocument.Strong(
+                        strong.isInUse(),
+                        strong.replicaCount(),
+                        gauges.count("strong-round"),
+                        gauges.count("strong-second-round"),
+                        gauges.count("strong-ballot-refused"),
+                        gauges.count("strong-outcome-unknown"),
+                        strongKeys.strongStatus()),
                 status.corruption(),
-                repairRoutes.scrubStatus(exchange),
-                backupSeconds == 0 ? null : Instant.ofEpochSecond(backupSeconds).toString());
+                forCaller(exchange, node.scrub()),
+                formatTime(1_000 * backups.lastCompletionSeconds()));
     }
 
-    private static NodeDocument.Storage storage(List<StorageStatistics> shards) {
+    private static NodeDocument.Storage storage(NodeSnapshot node) {
         return new NodeDocument.Storage(
-                sum(shards, StorageStatistics::keys),
-                sum(shards, StorageStatistics::usedBytes),
-                sum(shards, StorageStatistics::mapBytes),
-                sum(shards, StorageStatistics::reads),
-                sum(shards, StorageStatistics::updates),
-                sum(shards, StorageStatistics::commits),
-                sum(shards, StorageStatistics::corruptRecords),
-                sum(shards, StorageStatistics::divergedUpdates),
-                shards.stream().anyMatch(StorageStatistics::full),
-                shards.size(),
-                sum(shards, StorageStatistics::reclaimableBytes));
+                node.sum(StorageStatistics::keys),
+                node.sum(StorageStatistics::usedBytes),
+                node.sum(StorageStatistics::mapBytes),
+                node.sum(StorageStatistics::reads),
+                node.sum(StorageStatistics::updates),
+                node.sum(StorageStatistics::commits),
+                node.sum(StorageStatistics::corruptRecords),
+                node.sum(StorageStatistics::divergedUpdates),
+                node.isFull(),
+                node.storage().size(),
+                node.sum(StorageStatistics::reclaimableBytes));
     }
 
-    private static long sum(
-            List<StorageStatistics> shards, ToDoubleFunction<StorageStatistics> value) {
-        return (long) shards.stream().mapToDouble(value).sum();
+    private static NodeDocument.PeerRepair session(PeerRepairStatus session) {
+        String outcome = session.lastOutcome();
+        return new NodeDocument.PeerRepair(
+                session.partition().value(),
+                session.peer().value(),
+                formatTime(session.verifiedAtMillis()),
+                outcome.isEmpty() ? null : outcome.toLowerCase(Locale.ROOT).replace('_', '-'));
+    }
+
+    private static @Nullable String formatTime(long millis) {
+        return millis == 0 ? null : Instant.ofEpochMilli(millis).toString();
+    }
+
+    public void hints(HttpExchange exchange) {
+        repair.snapshot(node ->
+                exchange.runOnEventLoop(() -> exchange.sendJson(200, HintsDocument.of(node))));
+    }
+
+    public void antiEntropy(HttpExchange exchange) {
+        exchange.sendJson(200, repair.antiEntropyStatus());
+    }
+
+    /** Starts an anti-entropy round, even if periodic rounds are disabled. */
+    public void startRound(HttpExchange exchange) {
+        repair.startRound(round ->
+                exchange.runOnEventLoop(() -> exchange.sendJson(202, Map.of("round", round))));
+    }
+
+    public void scrub(HttpExchange exchange) {
+        sendScrub(exchange, 200);
+    }
+
+    public void startScrub(HttpExchange exchange) {
+        repair.startScrub(() -> exchange.runOnEventLoop(() -> sendScrub(exchange, 202)));
+    }
+
+    private void sendScrub(HttpExchange exchange, int statusCode) {
+        exchange.sendJson(statusCode, forCaller(exchange, repair.scrubStatus()));
+    }
+
+    /** Names only the lost keys that the caller may read. */
+    private static ScrubStatus forCaller(HttpExchange exchange, ScrubStatus scrub) {
+        Credential caller = exchange.telemetry().caller();
+        return scrub.namingOnly(bucket -> caller.allows(Grant.Role.READ, bucket));
     }
 
     public void compaction(HttpExchange exchange) {
@@ -243,39 +234,5 @@ public final class NodeRoutes {
         } else {
             exchange.sendProblem(Problem.notReady(reason));
         }
-    }
-
-    /**
-     * Returns the metrics in Prometheus text format. They are rendered on a worker thread, because
-     * that takes a few milliseconds.
-     */
-    public void metrics(HttpExchange exchange) {
-        status.storage(shards -> {
-            latestStatistics = shards;
-            repairRoutes.refresh(exchange, () -> scrape(exchange));
-        });
-    }
-
-    private void scrape(HttpExchange exchange) {
-        exchange.runBlocking(
-                () -> metricsText().getBytes(StandardCharsets.UTF_8),
-                text -> exchange.end(200, METRICS_TYPE, text));
-    }
-
-    /** A scrape fails if another one replaces the rows of a gauge meanwhile. */
-    private synchronized String metricsText() {
-        repairRoutes.publishGauges();
-        List<MultiGauge.Row<?>> rows = new ArrayList<>();
-        for (NodeId peer : cluster.metadata().membership().states().keySet()) {
-            if (!peer.equals(cluster.self())) {
-                rows.add(
-                        MultiGauge.Row.of(
-                                Tags.of("peer", peer.value()),
-                                cluster,
-                                view -> view.readLatencyNanos(peer) / 1e9));
-            }
-        }
-        peerLatencies.register(rows);
-        return registry.scrape();
     }
 }

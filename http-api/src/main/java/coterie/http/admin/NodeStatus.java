@@ -2,13 +2,11 @@ package coterie.http.admin;
 
 import coterie.document.CorruptionDocument;
 import coterie.storage.CompactionStatus;
-import coterie.storage.StorageStatistics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Consumer;
 
-/** Provides a node's version, uptime and storage statistics. Thread-safe. */
+/** Provides a node's version, its uptime and the state of its files. Thread-safe. */
 public interface NodeStatus {
 
     /** The version of this build. */
@@ -22,11 +20,6 @@ public interface NodeStatus {
 
     /** The usable bytes of the file system that contains the data directory. Blocks. */
     long freeBytes() throws IOException;
-
-    /**
-     * Collects the statistics of every storage shard. The listener is called once, on any thread.
-     */
-    void storage(Consumer<List<StorageStatistics>> listener);
 
     /** Starts to shrink the node's files, unless that is in progress. */
     void startCompaction();

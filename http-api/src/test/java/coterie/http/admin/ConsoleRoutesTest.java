@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.status.Health;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.http.ApiServer;
+import coterie.http.FakeRepairService;
 import coterie.http.RawClient;
 import coterie.http.ReadCheckCounts;
 import coterie.ring.NodeId;
@@ -79,7 +80,9 @@ class ConsoleRoutesTest {
     @Test
     void safetyListsUnreachableMembersAndTheirHints() {
         api.repair.hints =
-                List.of(new HintBacklog(new NodeId("n3"), 2, 80, api.repair.wallMillis() - 9_000));
+                List.of(
+                        new HintBacklog(
+                                new NodeId("n3"), 2, 80, FakeRepairService.NOW_MILLIS - 9_000));
 
         JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
 

@@ -105,7 +105,7 @@ class RegisterSearchTest {
     private List<Lag> lags() {
         List<Lag> lags = new ArrayList<>();
         NODES.forEach(node ->
-                cluster.node(node).repair().reportLag(report -> lags.addAll(report.lags())));
+                cluster.node(node).repair().snapshot(status -> lags.addAll(status.lag().lags())));
         cluster.advanceMillis(1);
         return lags;
     }
@@ -314,7 +314,7 @@ class RegisterSearchTest {
 
     private List<String> membersThatLagBehind(String node) {
         List<Lag> lags = new ArrayList<>();
-        cluster.node(node).repair().reportLag(report -> lags.addAll(report.lags()));
+        cluster.node(node).repair().snapshot(status -> lags.addAll(status.lag().lags()));
         cluster.advanceMillis(1);
         return lags.stream().filter(lag -> lag.kind() == Lag.Kind.STRONG).map(Lag::member).toList();
     }

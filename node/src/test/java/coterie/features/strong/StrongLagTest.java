@@ -37,7 +37,7 @@ class StrongLagTest {
     private List<String> laggingMembers() {
         List<Lag> lags = new ArrayList<>();
         NODES.forEach(node ->
-                cluster.node(node).repair().reportLag(report -> lags.addAll(report.lags())));
+                cluster.node(node).repair().snapshot(status -> lags.addAll(status.lag().lags())));
         cluster.advanceMillis(1);
         return lags.stream().map(Lag::member).distinct().toList();
     }

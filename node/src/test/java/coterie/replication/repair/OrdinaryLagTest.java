@@ -50,7 +50,7 @@ class OrdinaryLagTest {
 
     private List<Lag> lags() {
         List<Lag> lags = new ArrayList<>();
-        cluster.node("n1").repair().reportLag(report -> lags.addAll(report.lags()));
+        cluster.node("n1").repair().snapshot(status -> lags.addAll(status.lag().lags()));
         cluster.advanceMillis(1);
         return lags;
     }

@@ -238,7 +238,10 @@ class RegionLagTest {
                         machine.id(),
                         (LagReport)
                                 await(listener ->
-                                        node(machine).repair().reportLag(listener::accept)));
+                                        node(machine)
+                                                .repair()
+                                                .snapshot(
+                                                        status -> listener.accept(status.lag()))));
             }
             return LagReport.combine(reports);
         }

@@ -263,20 +263,16 @@ final class SafetyCheck extends TwoRegions {
     }
 
     private void requestReport(SimulatedProcess process, Consumer<SimulatedReport> listener) {
-        switch (omission) {
-            case NONE -> SimulatedReport.request(process, listener);
-            case LAG ->
-                    process.node()
-                            .repair()
-                            .reportUncopied(uncopied ->
-                                    listener.accept(
-                                            SimulatedReport.of(
-                                                    process, LagReport.UNKNOWN, uncopied)));
-            case RAISED_N ->
-                    process.node()
-                            .repair()
-                            .reportLag(lag ->
-                                    listener.accept(SimulatedReport.of(process, lag, Map.of())));
-        }
+        process.node()
+                .repair()
+                .snapshot(status ->
+                        listener.accept(
+                                SimulatedReport.of(
+                                        process,
+                                        status,
+                                        omission == Omission.LAG ? LagReport.UNKNOWN : status.lag(),
+                                        omission == Omission.RAISED_N
+                                                ? Map.of()
+                                                : status.uncopied())));
     }
 }

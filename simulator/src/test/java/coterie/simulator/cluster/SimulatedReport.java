@@ -5,11 +5,10 @@ import coterie.cluster.status.Health;
 import coterie.cluster.status.LagReport;
 import coterie.cluster.status.StrongStatus;
 import coterie.node.Node;
-import coterie.node.NodeRepair;
 import coterie.node.safety.MemberSafety;
+import coterie.node.status.NodeSnapshot;
 import coterie.ring.NodeId;
-import coterie.storage.StorageEngine;
-import coterie.storage.testkit.SimulatedShard;
+import coterie.storage.StorageStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,28 +34,29 @@ record SimulatedReport(
         implements MemberSafety {
 
     static void request(SimulatedProcess process, Consumer<SimulatedReport> listener) {
-        NodeRepair repair = process.node().repair();
-        repair.reportUncopied(
-                uncopied -> repair.reportLag(lag -> listener.accept(of(process, lag, uncopied))));
+        process.node()
+                .repair()
+                .snapshot(status ->
+                        listener.accept(of(process, status, status.lag(), status.uncopied())));
     }
 
     static SimulatedReport of(
-            SimulatedProcess process, LagReport lag, Map<String, Set<Integer>> uncopied) {
+            SimulatedProcess process,
+            NodeSnapshot status,
+            LagReport lag,
+            Map<String, Set<Integer>> uncopied) {
         Node node = process.node();
-        List<StorageEngine> engines =
-                process.shards().stream().<StorageEngine>map(SimulatedShard::engine).toList();
         return new SimulatedReport(
                 true,
                 node.healthOf(process.self()),
-                engines.stream().anyMatch(StorageEngine::isFull),
+                status.isFull(),
                 Set.of(),
-                engines.stream().anyMatch(StorageEngine::isStopped),
-                node.repair().scrubStatus().unrepaired()
-                        + node.repair().scrubStatus().lost().count(),
-                node.repair().scrubStatus().lost().count(),
+                status.storage().stream().anyMatch(StorageStatistics::stopped),
+                status.unrepairedRows(),
+                status.scrub().lost().count(),
                 0,
-                engines.stream().anyMatch(engine -> !engine.hintBacklogs().isEmpty()),
-                MemberSafety.unverifiedBy(process.self(), node.repair().pendingRepairs()),
+                !status.hints().isEmpty(),
+                status.unverified(),
                 node.strongKeys().strongStatus(),
                 node.membersAwaitedForRollbackCheck().stream().map(NodeId::value).toList(),
                 ClockStatus.HEALTHY,

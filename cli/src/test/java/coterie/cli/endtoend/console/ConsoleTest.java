@@ -617,7 +617,9 @@ class ConsoleTest extends ConsoleFixture {
 
         poll("fetch", "Cut off 4 members.*Ask another member: n2, n3, n4");
 
-        assertThat(browser.text()).contains("The disk is full.", "A reason without a kind.").doesNotContain("unavailable");
+        assertThat(browser.text())
+                .contains("The disk is full.", "A reason without a kind.")
+                .doesNotContain("unavailable");
     }
 
     @Test

@@ -7,7 +7,7 @@ import coterie.cluster.status.Lag;
 import coterie.cluster.status.LagReport;
 import coterie.cluster.status.Losses;
 import coterie.http.ApiServer;
-import coterie.http.FakeRepairStatus;
+import coterie.http.FakeRepairService;
 import coterie.http.RawClient;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** The status endpoints and metrics of hints and anti-entropy repair. */
-class RepairRoutesTest {
+class NodeRepairRoutesTest {
 
     private ApiServer api;
 
@@ -135,14 +135,12 @@ class RepairRoutesTest {
 
     @Test
     void nodeStatusListsRepairSessionsAndOldestVerification() {
-        long now = FakeRepairStatus.NOW_MILLIS;
-        api.repair.repairState =
-                new RepairStatus.RepairState(
-                        List.of(
-                                session(0, "n2", now - 60_000, "VERIFIED"),
-                                session(1, "n3", now - 90_000, "TIMED_OUT")),
-                        1,
-                        1);
+        long now = FakeRepairService.NOW_MILLIS;
+        api.repair.sessions =
+                List.of(
+                        session(0, "n2", now - 60_000, "VERIFIED"),
+                        session(1, "n3", now - 90_000, "TIMED_OUT"));
+        api.repair.trees = Map.of(0, true, 1, false);
         JsonNode antiEntropy = api.request("GET", "/v1/node").json().get("antiEntropy");
         assertThat(antiEntropy.get("round").asInt()).isEqualTo(6);
         assertThat(antiEntropy.get("trees")).isEqualTo(json("{\"trusted\":1,\"rebuilding\":1}"));
@@ -164,13 +162,10 @@ class RepairRoutesTest {
 
     @Test
     void neverVerifiedPartitionHasNoVerificationTime() {
-        api.repair.repairState =
-                new RepairStatus.RepairState(
-                        List.of(
-                                session(0, "n2", FakeRepairStatus.NOW_MILLIS, "VERIFIED"),
-                                session(1, "n3", 0, "")),
-                        0,
-                        2);
+        api.repair.sessions =
+                List.of(
+                        session(0, "n2", FakeRepairService.NOW_MILLIS, "VERIFIED"),
+                        session(1, "n3", 0, ""));
         JsonNode antiEntropy = api.request("GET", "/v1/node").json().get("antiEntropy");
         assertThat(antiEntropy.get("oldestVerifiedAt").isNull()).isTrue();
         assertThat(antiEntropy.get("neverVerified").asInt()).isEqualTo(1);
@@ -178,6 +173,26 @@ class RepairRoutesTest {
                 .isEqualTo(
                         json(
                                 "{\"partition\":1,\"peer\":\"n3\",\"verifiedAt\":null,\"last\":null}"));
+    }
+
+    @Test
+    void statusIsReportedAlthoughAWriterNeverResponds() {
+        api.repair.sessions = List.of(session(0, "n2", 0, ""), session(1, "n3", 0, ""));
+        api.repair.trees = Map.of(0, true);
+
+        assertThat(api.request("GET", "/v1/node").json().at("/antiEntropy/trees"))
+                .isEqualTo(json("{\"trusted\":1,\"rebuilding\":0}"));
+        assertThat(api.request("GET", "/metrics").text())
+                .contains("coterie_anti_entropy_never_verified 2.0");
+    }
+
+    @Test
+    void rowsOfAGaugeFollowTheSnapshotAfterAGarbageCollection() {
+        assertThat(api.request("GET", "/metrics").text()).contains("hints{target=\"n2\"} 0.0");
+        api.repair.setHints("n2", 17, 20_480, 0);
+        System.gc();
+
+        assertThat(api.request("GET", "/metrics").text()).contains("hints{target=\"n2\"} 17.0");
     }
 
     private static JsonNode json(String text) {

@@ -4,16 +4,20 @@ import coterie.cluster.status.LagReport;
 import coterie.cluster.status.Losses;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.cluster.status.ReadCheckReport;
-import coterie.http.admin.RepairStatus;
+import coterie.node.safety.MemberSafety;
+import coterie.node.status.NodeSnapshot;
+import coterie.node.status.RepairService;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
+import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.storage.HintBacklog;
+import coterie.storage.StorageStatistics;
 import coterie.storage.row.PendingRepair;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -21,8 +25,8 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A repair status whose hints and pending repairs a test sets. */
-public final class FakeRepairStatus implements RepairStatus {
+/** The node n1, whose hints and pending repairs a test sets. */
+public final class FakeRepairService implements RepairService {
 
     public volatile List<ReadCheckCount> readChecks = List.of();
     public static final long NOW_MILLIS = 1_795_255_200_123L;
@@ -31,8 +35,18 @@ public final class FakeRepairStatus implements RepairStatus {
     public volatile ScrubStatus scrub = ScrubStatus.NONE;
     public volatile LagReport lag = new LagReport(List.of(), 0, List.of());
     volatile AntiEntropyStatus round = new AntiEntropyStatus(6, false, 2, 2, 3, 1);
-    public volatile RepairState repairState = new RepairState(List.of(), 0, 0);
+    public volatile List<PeerRepairStatus> sessions = List.of();
+
+    /** Whether each partition's trees are trusted. The writer of any other never responds. */
+    public volatile Map<Integer, Boolean> trees = Map.of();
+
     public final SortedSet<PendingRepair> pendingRepairs = new TreeSet<>();
+
+    private final Supplier<StorageStatistics> storage;
+
+    FakeRepairService(Supplier<StorageStatistics> storage) {
+        this.storage = storage;
+    }
 
     public void setHints(String target, long hints, long bytes, long ageMillis) {
         this.hints =
@@ -40,22 +54,31 @@ public final class FakeRepairStatus implements RepairStatus {
     }
 
     @Override
-    public List<HintBacklog> hints() {
-        return hints;
+    public void snapshot(Consumer<NodeSnapshot> listener) {
+        NodeSnapshot snapshot =
+                new NodeSnapshot(
+                        NOW_MILLIS,
+                        List.of(storage.get()),
+                        sessions,
+                        lag,
+                        Map.of(),
+                        hints,
+                        MemberSafety.unverifiedBy(new NodeId("n1"), pendingRepairs),
+                        round,
+                        scrub,
+                        1 << 20);
+        Thread.ofVirtual().start(() -> listener.accept(snapshot));
     }
 
     @Override
-    public SortedSet<PendingRepair> pendingRepairs() {
-        return pendingRepairs;
+    public void checkTrees(PartitionId partition, Consumer<Boolean> listener) {
+        if (trees.containsKey(partition.value())) {
+            listener.accept(trees.get(partition.value()));
+        }
     }
 
     @Override
-    public long wallMillis() {
-        return NOW_MILLIS;
-    }
-
-    @Override
-    public AntiEntropyStatus antiEntropy() {
+    public AntiEntropyStatus antiEntropyStatus() {
         return round;
     }
 
@@ -67,33 +90,12 @@ public final class FakeRepairStatus implements RepairStatus {
     }
 
     @Override
-    public long backgroundBytesPerSecond() {
-        return 1 << 20;
-    }
-
-    @Override
-    public void collectRepairState(Consumer<RepairState> listener) {
-        RepairState snapshot = repairState;
-        Thread.ofVirtual().start(() -> listener.accept(snapshot));
-    }
-
-    @Override
-    public void reportUncopied(Consumer<Map<String, Set<Integer>>> listener) {
-        listener.accept(Map.of());
-    }
-
-    @Override
     public void reportReadChecks(Consumer<ReadCheckReport> listener) {
         listener.accept(new ReadCheckReport(1, readChecks, List.of()));
     }
 
     @Override
-    public void reportLag(Consumer<LagReport> listener) {
-        listener.accept(lag);
-    }
-
-    @Override
-    public ScrubStatus scrub() {
+    public ScrubStatus scrubStatus() {
         return scrub;
     }
 
