@@ -411,7 +411,7 @@ final class RandomRequests {
                         operation,
                         json(
                                 "{ReturnConsumedCapacity:'TOTAL', RequestItems:{tbl:$}}",
-                                body.<ObjectNode>without("TableName")));
+                                body.without("TableName")));
             }
             case "BatchWriteItem" -> {
                 return new Request(

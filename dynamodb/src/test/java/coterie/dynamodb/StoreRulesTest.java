@@ -341,7 +341,7 @@ class StoreRulesTest {
                         1,
                         "Query",
                         tableRequest()
-                                .<ObjectNode>setAll(
+                                .setAll(
                                         json(
                                                 "{IndexName:'by-g', KeyConditionExpression:'g = :g',"
                                                         + " ExpressionAttributeValues:{':g':{S:'a'}}}")));

@@ -67,6 +67,7 @@ class StoredJsonTest {
             @JsonProperty("when") @JsonFormat(shape = JsonFormat.Shape.STRING) Date date,
             Map<Locale, Locale> languages) {}
 
+    @SuppressWarnings("JavaUtilDate") // applications have stored dates
     static Stream<Arguments> values() {
         return Stream.of(
                 arguments(new Link("t", "u"), "{'title':'t','url':'u','length':1}"),

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param resumeAfter the key after which the next page begins, or null at the end of the partition
  * @param isVerified false if the replica may have lost writes
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+// The arrays are never compared, and the reasons are append-only, which a test enforces.
+@SuppressWarnings({"ArrayRecordComponent", "EnumOrdinal"})
 public record PartitionPage(
         List<Entry> entries,
         byte @Nullable [] resumeAfter,
