@@ -123,6 +123,16 @@
                                     <reportsDirectory>target/mutations/write-back</reportsDirectory>
                                 </configuration>
                             </execution>
+                            <execution>
+                                <id>resends</id>
+                                <configuration>
+                                    <skip>false</skip>
+                                    <targetClasses>*.ResendRules</targetClasses>
+                                    <targetTests>*.ResendRulesTest</targetTests>
+                                    <mutationThreshold>90</mutationThreshold>
+                                    <reportsDirectory>target/mutations/resends</reportsDirectory>
+                                </configuration>
+                            </execution>
                         </executions>
                     </plugin>
                 </plugins>
