@@ -34,7 +34,7 @@ final class TransportFixture implements AutoCloseable {
 
     static final ClusterId CLUSTER = new ClusterId("00000000c07e21e0");
     static final MessageCodec CODEC =
-            new MessageCodec(MessageTable.of(MessageTable.row(0xFF, Data.class, Data::decode)));
+            new MessageCodec(MessageTable.of(MessageTable.row(0xEE, Data.class, Data::decode)));
 
     static final NodeId N1 = new NodeId("n1");
     static final NodeId N2 = new NodeId("n2");

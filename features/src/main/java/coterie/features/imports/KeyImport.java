@@ -1,5 +1,6 @@
 package coterie.features.imports;
 
+import coterie.cluster.api.PartialRead;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.api.GetRequest;
@@ -149,8 +150,9 @@ public final class KeyImport {
             return;
         }
         writeCount++;
-        store.put(
-                toPut(read), outcome -> onWritten(read == null ? outcome : read.qualify(outcome)));
+        // The listener must not keep the values that were read, which no memory limit counts now.
+        PartialRead partialRead = read == null ? null : read.partialRead();
+        store.put(toPut(read), outcome -> onWritten(outcome.after(partialRead)));
     }
 
     private PutRequest toPut(ReadOutcome.@Nullable Read read) {

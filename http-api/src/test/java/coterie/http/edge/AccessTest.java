@@ -65,7 +65,7 @@ class AccessTest {
                 String path = route.path().template().replaceAll("\\{\\w+}", "x");
                 boolean isRead = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
                 boolean isKeyRoute =
-                        path.matches("/v1/(kv|siblings|strong|locks|changes)(-json)?/.*");
+                        path.matches("/v1/(kv|siblings|strong|locks|changes)(-json|-import)?/.*");
                 boolean isAdminRoute =
                         path.matches("/v1/(tokens|node/b|\\w+-restore).*")
                                 || (!isRead && path.matches("/v1/(cluster|buckets|anti|node).*"));
@@ -88,6 +88,8 @@ class AccessTest {
                                 false);
             }
         }
+        assertThat(api.request("PUT", "/v1/kv-import/x/x?force=true", writer).status())
+                .isEqualTo(403);
     }
 
     @Test

@@ -62,6 +62,14 @@ class ImportRouteTest {
     }
 
     @Test
+    void expiryCannotBeKept() {
+        RawClient.Response response = put("", "{'contentType':'a/b','base64':'','ttl':'keep'}");
+
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text()).contains("a duration or none");
+    }
+
+    @Test
     void keyBeyondTheLimitsIsRejectedWithoutForce() {
         String flags =
                 IntStream.range(0, ApiServer.MAX_VALUE_BYTES / 2)

@@ -86,6 +86,9 @@ public final class RestoreBody {
                 != 1) {
             throw entry.invalid("must have exactly one of base64, map and delete");
         }
+        if (entry.expiry().equals(Expiry.KEEP)) {
+            throw entry.invalid("ttl", "keep", "a duration or none");
+        }
         long expiresAtMillis = expiresAt.applyAsLong(entry.expiry());
         if (entry.optional("delete") != null) {
             add(Tombstone.TOMBSTONE);
