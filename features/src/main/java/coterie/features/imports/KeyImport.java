@@ -1,6 +1,5 @@
 package coterie.features.imports;
 
-import coterie.cluster.api.PartialRead;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.api.GetRequest;
@@ -8,6 +7,7 @@ import coterie.cluster.api.ImportOutcome;
 import coterie.cluster.api.ImportRequest;
 import coterie.cluster.api.KeyValueStore;
 import coterie.cluster.api.KeyWrite;
+import coterie.cluster.api.PartialRead;
 import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOptions;

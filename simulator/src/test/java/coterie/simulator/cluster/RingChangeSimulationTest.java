@@ -2,9 +2,15 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.testkit.Seeds;
+import coterie.cluster.testkit.TestRings;
+import coterie.node.testkit.ScriptedCluster;
+import coterie.ring.PartitionId;
 import coterie.simulator.consensus.LogProtocol;
 import coterie.simulator.run.Simulation;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.row.PendingRepair;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,13 +63,27 @@ class RingChangeSimulationTest {
         }
     }
 
-    /** The standby restarts, and records its comparisons only after the cancellation. */
+    /** A comparison that the standby was saving becomes durable only after the cancellation. */
     @Test
-    @Tag("ci")
     void standbyKeepsNoComparisonsFromACancelledChange() {
-        Scenario scenario = Scenario.withRingChanges(163, CHANGES, PlantedFault.NONE);
+        ScriptedCluster cluster =
+                new ScriptedCluster(TestRings.ringOf(3, 4), ClusterVersion.LATEST, true);
+        cluster.join("n4");
+        cluster.start("n4");
+        cluster.advanceMillis(10_000);
+        cluster.cancelRingChange();
+        cluster.advanceMillis(10_000);
+        PendingRepair late =
+                new PendingRepair(
+                        PartitionId.of(0),
+                        ScriptedCluster.id("n1"),
+                        PendingRepair.Reason.POSSIBLE_DATA_LOSS);
 
-        assertThat(Simulation.run(scenario).violations()).isEmpty();
+        cluster.engine("n4")
+                .updatePendingRepairs(new PendingRepairChange.MarkPending(late), () -> {});
+        cluster.advanceMillis(60_000);
+
+        assertThat(cluster.engine("n4").pendingRepairs()).isEmpty();
     }
 
     @Test
