@@ -163,7 +163,7 @@ class BenchCommandTest {
         JsonNode run = bench("--mix", "C", "--rate", "100", "--seconds", "0.4").at("/runs/0");
         assertThat(
                         run.at("/read/operations").longValue()
-                                + run.at("/failures/not sent in time").longValue())
+                                + run.at("/failures/not sent in time").asLong(0))
                 .isBetween(39L, 41L);
     }
 

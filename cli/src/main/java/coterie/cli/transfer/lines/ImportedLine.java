@@ -71,7 +71,7 @@ public record ImportedLine(
      */
     boolean store(ImportTarget target, Map<String, String> writeContexts) {
         target.client().requireProxyPreservesKeyPath(target.bucket(), key);
-        return isStrong || target.space() == KeySpacePath.STRONG
+        return (isStrong || target.space() == KeySpacePath.STRONG)
                 ? new StrongImport(this, target).store()
                 : new OrdinaryImport(this, target, writeContexts).store();
     }
