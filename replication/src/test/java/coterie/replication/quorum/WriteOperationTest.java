@@ -419,7 +419,7 @@ class WriteOperationTest extends WriteScenario {
     }
 
     @Test
-    void writeWithoutADotIsWithdrawnAfterItsPatience() {
+    void writeWithoutADotIsWithdrawnAfterItsStorageTimeout() {
         patienceMillis = 100;
         List<String> calls = recordEngineCalls();
         WriteOperation operation = startWithoutStorage(strict(2));
@@ -438,7 +438,7 @@ class WriteOperationTest extends WriteScenario {
     }
 
     @Test
-    void writeWithADotOutlastsItsPatience() {
+    void writeWithADotOutlastsItsStorageTimeout() {
         patienceMillis = 100;
         WriteOperation operation = start(key, SMALL, strict(2));
 
