@@ -107,7 +107,7 @@ public final class KeyImport {
         boolean isResend = attempt != null && attempt.isResend();
         if (attempt != null && attempt.isCancelledIn(found.context())) {
             finish(new WriteOutcome.Rejected(Change.Cancelled.CANCELLED));
-        } else if (match == ImportedValues.Match.SAME && !isResend) {
+        } else if (hasTakenEffect(found) || (match == ImportedValues.Match.SAME && !isResend)) {
             listener.accept(new ImportOutcome.Unchanged(read));
         } else if (match == ImportedValues.Match.OTHER
                 && request.keepsExisting()
@@ -116,6 +116,11 @@ public final class KeyImport {
         } else {
             write(read);
         }
+    }
+
+    /** Only an attempt that stores the values leaves a cancellation: see {@link #toPut}. */
+    private boolean hasTakenEffect(Siblings found) {
+        return attempt != null && new Attempt(attempt.id(), 1).isCancelledIn(found.context());
     }
 
     /** A lost key can be imported, but only if no primary can still have a value. */
@@ -173,7 +178,14 @@ public final class KeyImport {
         } else {
             action = request.values();
             options = options.withAttempt(null);
-            context = attempt == null ? context : context.join(attempt.cancellationFor(context));
+            if (attempt != null) {
+                // A restore has no tag. It cancels its own attempt too, by which a resend finds it.
+                Attempt next =
+                        new Attempt(
+                                attempt.id(),
+                                Math.clamp(attempt.number() + 1L, 2, Integer.MAX_VALUE));
+                context = context.join(next.cancellationFor(context));
+            }
         }
         return new PutRequest(
                 request.key(),

@@ -256,6 +256,27 @@ class KeyImportTest {
         }
     }
 
+    @Test
+    void resendKeepsAnIncrementThatFollowedItsFirstAttempt() {
+        assertStored(send(0, request(Kind.OTHER_MAP, false, new Attempt(7, 1))));
+        increment("later");
+
+        ImportOutcome resent = send(1, request(Kind.OTHER_MAP, false, new Attempt(7, 2)));
+
+        assertThat(read()).isEqualTo("[]{n=9}{}");
+        assertThat(resent).isInstanceOf(ImportOutcome.Unchanged.class);
+    }
+
+    @Test
+    void concurrentImportsWithAttemptsCountOnce() {
+        for (int node = 0; node < 4; node++) {
+            var _ = start(node, request(Kind.MAP, false, new Attempt(node + 1, 1)));
+        }
+        cluster.advanceMillis(5_000);
+
+        assertThat(read()).isEqualTo(Kind.MAP.text);
+    }
+
     /** One replica misses each change between two imports. */
     @Test
     void counterHasTheImportedTotalWhateverCameBefore() {

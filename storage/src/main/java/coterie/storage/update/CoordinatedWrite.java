@@ -453,7 +453,7 @@ public record CoordinatedWrite(
                 return Change.VersionMismatch.VERSION_MISMATCH;
             }
             Dot dot = freshDot(current, dotSource);
-            int state = existing.context().join(context).hashCode();
+            int state = existing.context().hashCode();
             List<Sibling> added = new ArrayList<>(values.size() + 1);
             for (Value value : values) {
                 dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
