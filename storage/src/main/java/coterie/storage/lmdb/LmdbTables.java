@@ -30,6 +30,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +72,13 @@ public final class LmdbTables implements SortedTables {
 
     /** All views. The first is the event loop's. */
     private final List<LmdbView> views = new ArrayList<>();
+
+    /**
+     * The read transactions of commits that no reader uses any more. The committing thread closes
+     * them, because lmdbjava moves a transaction's buffers into a pool of the thread that does so,
+     * and only this thread takes any out.
+     */
+    private final Queue<Txn<ByteBuffer>> unusedReads = new ConcurrentLinkedQueue<>();
 
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(512);
     private final ResidentView residentView;
@@ -160,7 +169,11 @@ public final class LmdbTables implements SortedTables {
             if (!isClosed && failure == null) {
                 commit =
                         PinnedCommit.open(
-                                file.env(), file.catalogue(), file.data(), file.pageBytes());
+                                file.env(),
+                                file.catalogue(),
+                                file.data(),
+                                file.pageBytes(),
+                                unusedReads::add);
                 SnapshotHold hold = backupHold;
                 if (hold != null) {
                     updateHold(hold, commit);
@@ -196,6 +209,13 @@ public final class LmdbTables implements SortedTables {
         lastCommit = commit;
         if (previous != null) {
             previous.release();
+        }
+        closeUnusedReads();
+    }
+
+    private void closeUnusedReads() {
+        for (var read = unusedReads.poll(); read != null; read = unusedReads.poll()) {
+            read.close();
         }
     }
 
@@ -383,6 +403,7 @@ public final class LmdbTables implements SortedTables {
             TreeCursor.Residency loader = view.loaderFor(last);
             last.loadRoots(loader);
             loadFreeList(last, loader);
+            closeUnusedReads();
             writeValidator = validatesWrites ? new WriteValidator(file.channel()) : null;
             try (Txn<ByteBuffer> transaction = file.env().txnWrite()) {
                 changes.accept(

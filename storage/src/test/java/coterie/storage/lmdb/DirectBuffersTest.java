@@ -1,6 +1,7 @@
 package coterie.storage.lmdb;
 
-import coterie.ring.await.Await;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import coterie.storage.core.runtime.StorageSettings;
 import coterie.storage.core.tables.SortedTables.Reader;
 import java.lang.management.BufferPoolMXBean;
@@ -23,22 +24,18 @@ class DirectBuffersTest {
         try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1));
                 ExecutorService reader = Executors.newSingleThreadExecutor()) {
             LmdbView view = tables.view(Reader.BACKGROUND);
-            System.gc();
-            long before = directBuffers();
+            int commitsWithNewBuffers = 0;
 
             for (int i = 0; i < COMMITS; i++) {
+                long before = directBuffers();
                 reader.submit(view::open).get();
                 tables.commit(_ -> {});
                 reader.submit(view::close).get();
+                // The first commit beside a reader needs one transaction more than any before.
+                commitsWithNewBuffers += i > 0 && directBuffers() > before ? 1 : 0;
             }
 
-            // Each thread pools a few dozen buffers. A leak would keep two for each commit.
-            Await.until(
-                    "the buffers of the commits are freed",
-                    () -> {
-                        System.gc();
-                        return directBuffers() - before < COMMITS / 2;
-                    });
+            assertThat(commitsWithNewBuffers).isZero();
         }
     }
 

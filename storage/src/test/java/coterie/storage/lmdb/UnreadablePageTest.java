@@ -195,7 +195,8 @@ final class UnreadablePageTest {
                 Dbi<ByteBuffer> catalogue = env.dbiBuilder().unnamed().nativeComparator().open();
                 for (int round = 0; round < Integer.parseInt(arguments[1]); round++) {
                     PinnedCommit last =
-                            PinnedCommit.open(env, catalogue, file, env.stat().pageSize);
+                            PinnedCommit.open(
+                                    env, catalogue, file, env.stat().pageSize, Txn::close);
                     setReadable(last.pages().addressOf(0), last.pages().endBytes(), false);
                     last.loadRoots(loader);
                     last.loadFreeList(loader);

@@ -11,6 +11,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
@@ -34,6 +35,7 @@ public final class PinnedCommit {
     private final AtomicInteger users = new AtomicInteger(1);
     private final Map<ShardTable, ByteBuffer> trees = new EnumMap<>(ShardTable.class);
     private final Txn<ByteBuffer> transaction;
+    private final Consumer<Txn<ByteBuffer>> onUnused;
     private final long id;
     private final DataFile file;
     private final ByteBuffer meta;
@@ -43,8 +45,10 @@ public final class PinnedCommit {
             Txn<ByteBuffer> transaction,
             Dbi<ByteBuffer> catalogue,
             DataFile file,
-            ByteBuffer meta) {
+            ByteBuffer meta,
+            Consumer<Txn<ByteBuffer>> onUnused) {
         this.transaction = transaction;
+        this.onUnused = onUnused;
         this.id = transaction.id();
         this.file = file;
         this.meta = meta;
@@ -76,16 +80,24 @@ public final class PinnedCommit {
         }
     }
 
-    /** Pins the last commit, for one user. No commit may be in progress. */
+    /**
+     * Pins the last commit, for one user. No commit may be in progress.
+     *
+     * @param onUnused receives the read transaction from the last user, and must have it closed
+     */
     public static PinnedCommit open(
-            Env<ByteBuffer> env, Dbi<ByteBuffer> catalogue, DataFile file, int pageBytes) {
+            Env<ByteBuffer> env,
+            Dbi<ByteBuffer> catalogue,
+            DataFile file,
+            int pageBytes,
+            Consumer<Txn<ByteBuffer>> onUnused) {
         ByteBuffer metas = file.read(0, PageValidator.META_PAGES * pageBytes);
         Txn<ByteBuffer> transaction = env.txnRead();
         try {
             int number = (int) (transaction.id() % PageValidator.META_PAGES);
             ByteBuffer meta = metas.slice(number * pageBytes, pageBytes).order(metas.order());
             LmdbPage.requireHeader(number, meta, LmdbPage.META);
-            return new PinnedCommit(transaction, catalogue, file, meta);
+            return new PinnedCommit(transaction, catalogue, file, meta, onUnused);
         } catch (RuntimeException e) {
             transaction.close();
             throw e;
@@ -181,7 +193,7 @@ public final class PinnedCommit {
 
     public void release() {
         if (users.decrementAndGet() == 0) {
-            transaction.close();
+            onUnused.accept(transaction);
         }
     }
 }
