@@ -412,7 +412,13 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     public void importKey(ImportRequest request, Consumer<ImportOutcome> listener) {
         FakeEnvironment environment =
                 new FakeEnvironment(new VirtualTime(), new SplittableRandom(1), (_, _) -> {});
-        new KeyImport(this, environment, NodeSettings.DEFAULT.siblingLimits(), request, listener)
+        new KeyImport(
+                        this,
+                        environment,
+                        NodeSettings.DEFAULT.siblingLimits(),
+                        _ -> false,
+                        request,
+                        listener)
                 .start();
     }
 

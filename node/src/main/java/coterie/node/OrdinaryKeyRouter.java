@@ -15,6 +15,7 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.membership.ClusterView;
 import coterie.cluster.shard.ShardContext;
 import coterie.features.imports.KeyImport;
+import coterie.replication.quorum.ResendRules;
 import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -70,6 +71,7 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards) implements KeyValue
                                 this,
                                 context.environment(),
                                 context.settings().siblingLimits(),
+                                found -> ResendRules.isUnsafe(context, request.options(), found),
                                 request,
                                 listener)
                         .start());

@@ -16,15 +16,18 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.environment.Backoff;
 import coterie.cluster.environment.Environment;
+import coterie.replication.quorum.ResendRules;
 import coterie.storage.update.Change;
+import coterie.storage.update.EarlierAttempt;
 import coterie.storage.update.Observation;
 import coterie.storage.update.SiblingLimits;
 import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
-import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +46,7 @@ public final class KeyImport {
     private final KeyValueStore store;
     private final Environment environment;
     private final SiblingLimits limits;
+    private final Predicate<Siblings> isResendUnsafe;
     private final ImportRequest request;
     private final ImportedValues values;
     private final Consumer<ImportOutcome> listener;
@@ -54,15 +58,20 @@ public final class KeyImport {
     private WriteOutcome.@Nullable Written written;
     private int writeCount;
 
+    /**
+     * @param isResendUnsafe see {@link ResendRules#isUnsafe}
+     */
     public KeyImport(
             KeyValueStore store,
             Environment environment,
             SiblingLimits limits,
+            Predicate<Siblings> isResendUnsafe,
             ImportRequest request,
             Consumer<ImportOutcome> listener) {
         this.store = store;
         this.environment = environment;
         this.limits = limits;
+        this.isResendUnsafe = isResendUnsafe;
         this.request = request;
         this.values = new ImportedValues(request.values());
         this.listener = listener;
@@ -113,6 +122,8 @@ public final class KeyImport {
                 && request.keepsExisting()
                 && !found.isAbsent()) {
             listener.accept(new ImportOutcome.Kept());
+        } else if (isResend && valueToPut(found) == null && isResendUnsafe.test(found)) {
+            finish(ResendRules.UNSAFE);
         } else {
             write(read);
         }
@@ -160,16 +171,31 @@ public final class KeyImport {
         store.put(toPut(read), outcome -> onWritten(outcome.after(partialRead)));
     }
 
+    /**
+     * Returns null if the key needs a restore. A put is better, because it can go to a fallback,
+     * and recognises its earlier attempts, even if the key has become a map since.
+     */
+    private @Nullable Value valueToPut(Siblings found) {
+        Value single = values.singleValue();
+        if (single == null || values.excessOver(limits) != null) {
+            return null;
+        }
+        boolean wouldReplaceMap =
+                single instanceof Content
+                        && found.hasMapEntries()
+                        && (attempt == null
+                                || EarlierAttempt.of(attempt.describing(single, false), found)
+                                        == EarlierAttempt.NONE);
+        return wouldReplaceMap ? null : single;
+    }
+
     private PutRequest toPut(ReadOutcome.@Nullable Read read) {
         Siblings found = read == null ? Siblings.NONE : read.siblings();
         CausalContext context = found.context();
         WriteOptions options = request.options().withOverwrite(false).withAttempt(attempt);
-        Value single = values.singleValue();
+        Value single = valueToPut(found);
         KeyWrite action;
-        if (single != null
-                && values.excessOver(limits) == null
-                && (single instanceof Tombstone || !found.hasMapEntries())) {
-            // Unlike a restore, a put can go to a fallback, and recognises its earlier attempts.
+        if (single != null) {
             action = new KeyWrite.Store(single);
             options =
                     read != null && read.isObservable()

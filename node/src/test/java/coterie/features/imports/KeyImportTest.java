@@ -24,6 +24,7 @@ import coterie.storage.map.MapView;
 import coterie.storage.update.Change;
 import coterie.storage.version.Attempt;
 import coterie.storage.version.Content;
+import coterie.storage.version.FinishedWrites;
 import coterie.storage.version.Receipt;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -45,6 +46,9 @@ class KeyImportTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
+    private static final ImportOutcome UNSAFE =
+            new ImportOutcome.Attempted(
+                    new WriteOutcome.Rejected(Change.UnsafeResend.UNSAFE_RESEND));
 
     /** What a key can hold, and how a client sees it. */
     enum Kind {
@@ -265,6 +269,64 @@ class KeyImportTest {
 
         assertThat(read()).isEqualTo("[]{n=9}{}");
         assertThat(resent).isInstanceOf(ImportOutcome.Unchanged.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void resendKeepsWhateverFollowedItsFirstAttempt(Kind kind) {
+        long id = 0;
+        for (Kind before : List.of(Kind.OTHER_PLAIN, Kind.OTHER_MAP)) {
+            for (Kind later : Kind.values()) {
+                replaceWith(before == kind ? Kind.NOTHING : before);
+                assertStored(send(0, request(kind, false, new Attempt(++id, 1))));
+                replaceWith(later);
+
+                ImportOutcome resent = resend(kind, id, 500);
+
+                assertThat(read()).as("%s, then %s", before, later).isEqualTo(later.text);
+                if (!(resent instanceof ImportOutcome.Unchanged)) {
+                    assertStored(resent);
+                }
+            }
+        }
+    }
+
+    @Test
+    void resendFailsIfTheKeyHasForgottenThatItHadTheValue() {
+        assertStored(send(0, request(Kind.PLAIN, false, new Attempt(7, 1))));
+        for (int i = 0; i <= FinishedWrites.MAX_WRITES; i++) {
+            Kind other = i % 2 == 0 ? Kind.OTHER_PLAIN : Kind.PLAIN;
+            assertStored(send(0, request(other, false, new Attempt(100 + i, 1))));
+        }
+        replaceWith(Kind.MAP);
+
+        assertThat(resend(Kind.PLAIN, 7, 5_000)).isEqualTo(UNSAFE);
+        assertThat(read()).isEqualTo(Kind.MAP.text);
+    }
+
+    @Test
+    void resendFailsIfTheContextHadNoRoomToRecordItsFirstAttempt() {
+        for (int id = 100; id < 100 + Attempt.MAX_CONTEXT_ENTRIES; id++) {
+            Kind other = id % 2 == 0 ? Kind.MAP : Kind.SIBLINGS;
+            assertStored(send(0, request(other, false, new Attempt(id, 1))));
+        }
+        assertStored(send(0, request(Kind.OTHER_MAP, false, new Attempt(7, 1))));
+        increment("later");
+
+        assertThat(resend(Kind.OTHER_MAP, 7, 500)).isEqualTo(UNSAFE);
+        assertThat(read()).isEqualTo("[]{n=9}{}");
+    }
+
+    @Test
+    void resendFailsIfItsFirstAttemptIsTooOldToBeRemembered() {
+        assertThat(resend(Kind.MAP, 7, CounterFolding.RETRY_WINDOW_MILLIS + 1)).isEqualTo(UNSAFE);
+        assertThat(read()).isEqualTo("[]");
+    }
+
+    private ImportOutcome resend(Kind kind, long id, long ageMillis) {
+        WriteOptions options = WriteOptions.DEFAULT.withAttempt(new Attempt(id, 2), ageMillis);
+        return send(
+                1, new ImportRequest(KEY, kind.values, null, options, false, false, TIMEOUT_NANOS));
     }
 
     @Test

@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * nothing if a majority shows that an earlier attempt has taken effect. Otherwise it cancels the
  * earlier attempts. A resend that can do neither is rejected, if it states its age.
  */
-final class ResendRules {
+public final class ResendRules {
 
-    static final WriteOutcome UNSAFE = new WriteOutcome.Rejected(Change.UnsafeResend.UNSAFE_RESEND);
+    public static final WriteOutcome UNSAFE =
+            new WriteOutcome.Rejected(Change.UnsafeResend.UNSAFE_RESEND);
 
     /** The age of a resend that states none. */
     private static final long DEFAULT_AGE_MILLIS = 60_000;
@@ -83,11 +84,14 @@ final class ResendRules {
 
     /**
      * Whether a resend that has found no earlier attempt must fail all the same. So many writes may
-     * have followed that attempt that the key has forgotten it, or the key's context may have no
-     * room for its cancellation.
+     * have followed that attempt, or so much time, that the key has forgotten it. Or the key's
+     * context may have no room for its cancellation.
      */
-    static boolean isUnsafe(ShardContext shard, WriteOptions options, Siblings siblings) {
+    public static boolean isUnsafe(ShardContext shard, WriteOptions options, Siblings siblings) {
         Attempt attempt = options.attempt();
+        if (options.attemptAgeMillis() > CounterFolding.RETRY_WINDOW_MILLIS) {
+            return true;
+        }
         if (attempt != null
                 && options.attemptAgeMillis() != WriteOptions.UNKNOWN_AGE
                 && attempt.cancellationFor(siblings.context()).isEmpty()) {

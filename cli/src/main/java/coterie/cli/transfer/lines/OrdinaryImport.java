@@ -58,7 +58,7 @@ record OrdinaryImport(ImportedLine line, ImportTarget target, Map<String, String
         if (response.isProblem("precondition-failed")) {
             throw new ImportedLine.ValueKeptException();
         }
-        if (response.status() == 404) {
+        if (response.isProblem("not-found")) {
             throw new UsageException(
                     "the node has no route for imports, which needs version 0.11;"
                             + " use an upgraded node, or the command of its version");
