@@ -83,7 +83,8 @@ final class BackupLoad implements AutoCloseable {
     }
 
     private void send(String method, String target, Map<String, String> headers, String json) {
-        api.request(method, target, headers, json.replace('\'', '"').getBytes(UTF_8))
+        api.withHeader(ApiClient.TIMEOUT_HEADER, "1500")
+                .request(method, target, headers, json.replace('\'', '"').getBytes(UTF_8))
                 .requireSuccess();
     }
 

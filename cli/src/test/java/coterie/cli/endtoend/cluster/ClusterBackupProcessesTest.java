@@ -50,7 +50,7 @@ class ClusterBackupProcessesTest {
         cluster.startAll();
         bank = new BankTransferLoad(IntStream.range(1, NODES).mapToObj(cluster::client).toList());
         bank.awaitTransfers(10);
-        load = new BackupLoad(cluster.client(1).withHeader(ApiClient.TIMEOUT_HEADER, "1500"));
+        load = new BackupLoad(cluster.client(1));
         load.awaitWrites(10);
     }
 
