@@ -271,6 +271,11 @@ public final class WriteSampler implements KeyValueStore {
     }
 
     @Override
+    public void exportKey(GetRequest request, Consumer<ReadOutcome> listener) {
+        store.exportKey(request, listener);
+    }
+
+    @Override
     public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
         store.dropLostRanges(bucket, timeoutNanos, onDone);
     }

@@ -48,6 +48,7 @@ import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.Router;
 import coterie.http.keys.BatchRoute;
 import coterie.http.keys.ChangesRoute;
+import coterie.http.keys.ExportRoute;
 import coterie.http.keys.ImportRoute;
 import coterie.http.keys.KeyOperations;
 import coterie.http.keys.KeyRoutes;
@@ -170,6 +171,9 @@ final class RouteTable {
                 "/v1/kv/{bucket}",
                 onGetOrHead(LIST, whenReady(listRoute::list)),
                 on(DELETE, ApiOperation.PREFIX_DELETE, whenReady(prefixDeletes::deleteOrdinary)));
+        ExportRoute exports =
+                new ExportRoute(operations, listRoute, admission, dependencies.gate());
+        routes.at("/v1/kv-export/{bucket}", on(GET, LIST, whenReady(exports::get)));
         BatchRoute batches =
                 new BatchRoute(
                         operations,

@@ -423,6 +423,11 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     @Override
+    public void exportKey(GetRequest request, Consumer<ReadOutcome> listener) {
+        get(request, listener);
+    }
+
+    @Override
     public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
         onDone.run();
     }

@@ -15,6 +15,7 @@ import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.membership.ClusterView;
 import coterie.cluster.shard.ShardContext;
 import coterie.features.imports.KeyImport;
+import coterie.features.scan.ExportRead;
 import coterie.replication.quorum.ResendRules;
 import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Key;
@@ -75,6 +76,12 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards) implements KeyValue
                                 request,
                                 listener)
                         .start());
+    }
+
+    @Override
+    public void exportKey(GetRequest request, Consumer<ReadOutcome> listener) {
+        Shard shard = shards.of(request.key());
+        shard.post(() -> new ExportRead(this, shard.context(), request, listener).start());
     }
 
     @Override

@@ -489,23 +489,6 @@ public final class ApiClient {
         }
     }
 
-    /**
-     * Returns the R that overlaps the bucket's w, if that is less than the majority without which
-     * an overlapping read of a sloppy bucket is partial. Otherwise returns null.
-     */
-    public @Nullable String overlapBelowMajority(String bucket, Map<String, String> headers) {
-        JsonNode properties = bucketProperties(bucket, headers);
-        int n = properties.path("n").asInt();
-        int overlap = n - quorumSize(properties.path("w"), n) + 1;
-        int r = Math.max(quorumSize(properties.path("r"), n), overlap);
-        // A node rejects an R above the number of members.
-        return 2 * r <= n && (r == 1 || r <= ownerCount()) ? String.valueOf(r) : null;
-    }
-
-    private long ownerCount() {
-        return status().members().stream().filter(member -> member.partitions() > 0).count();
-    }
-
     /** Whether a bucket with these properties has R + W > N. */
     public static boolean quorumsOverlap(JsonNode properties) {
         int n = properties.path("n").asInt();
@@ -550,21 +533,8 @@ public final class ApiClient {
     }
 
     public JsonNode bucketProperties(String bucket, Map<String, String> headers) {
-        return getBucket(bucket, headers).json();
-    }
-
-    /** Whether the bucket's writes need all replicas, and none remain from an earlier {@code n}. */
-    public boolean writesToAllReplicas(String bucket, Map<String, String> headers) {
-        ApiResponse response = getBucket(bucket, headers);
-        JsonNode properties = response.json();
-        int n = properties.path("n").asInt();
-        return response.header("Coterie-Earlier-N") == null
-                && quorumSize(properties.path("w"), n) >= n;
-    }
-
-    private ApiResponse getBucket(String bucket, Map<String, String> headers) {
         String name = PercentEncoding.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
-        return request("GET", "/v1/buckets/" + name, headers, null);
+        return request("GET", "/v1/buckets/" + name, headers, null).json();
     }
 
     public ApiResponse get(String target) {

@@ -34,14 +34,4 @@ public record Regions(ClusterDocument cluster) {
     public ApiClient readerOfAllKeys(ApiClient api) {
         return api.withHeader("Coterie-Quorum", unreachable().isEmpty() ? "strict" : "local");
     }
-
-    /** The most replicas of a key that {@link #readerOfAllKeys} can find down. */
-    public int maxDownReplicas() {
-        List<String> unread = unreachable();
-        return (int)
-                cluster.members().stream()
-                        .filter(member -> !member.reachable() && !member.state().equals("removed"))
-                        .filter(member -> !unread.contains(member.region()))
-                        .count();
-    }
 }

@@ -70,7 +70,7 @@ public final class KeysCommand implements Subcommand {
         }
         boolean needsOverlap = readQuorum.r() == null && strong.keySpace() == KeySpacePath.ORDINARY;
         if (needsOverlap) {
-            headers = KeyPages.completeListing(headers, null);
+            headers.put(ApiClient.OVERLAP_HEADER, "true");
         }
         try {
             printKeys(api, headers);

@@ -10,15 +10,10 @@ public final class CoverageWarning {
 
     private final String consequence;
     private final Set<String> missingRegions = new TreeSet<>();
-    private volatile boolean isPrinted;
+    private boolean isPrinted;
 
     public CoverageWarning(String consequence) {
         this.consequence = consequence;
-    }
-
-    /** Whether it has warned of missing replicas. */
-    public boolean isPrinted() {
-        return isPrinted;
     }
 
     public List<String> missingRegions() {

@@ -10,7 +10,6 @@ import coterie.client.BlockingCoterie;
 import coterie.http.keys.body.EmbeddedValue;
 import coterie.http.protocol.Json;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +41,6 @@ public final class KeyPages {
 
     private final CoverageWarning warning = new CoverageWarning("keys may be missing");
     private boolean isPartial;
-    private boolean mayLackKeys;
 
     public KeyPages() {}
 
@@ -62,33 +60,6 @@ public final class KeyPages {
     /** Whether any page so far was partial. */
     public boolean isPartial() {
         return isPartial;
-    }
-
-    /**
-     * Whether a page was partial and lacked replicas. With all replicas, it can only have too many
-     * keys.
-     */
-    public boolean mayLackKeys() {
-        return mayLackKeys;
-    }
-
-    /**
-     * Returns headers with which a listing needs this R, and also reads the other replicas. Without
-     * an R, it needs enough replicas to overlap the bucket's writes.
-     */
-    public static Map<String, String> completeListing(
-            Map<String, String> headers, @Nullable String r) {
-        Map<String, String> all = new HashMap<>(headers);
-        if (r == null) {
-            all.put(ApiClient.OVERLAP_HEADER, "true");
-        } else {
-            all.put("Coterie-R", r);
-        }
-        if ("1".equals(r) || "one".equals(r)) {
-            // A listing with R = 1 reads only one replica, unless it names another N.
-            all.put("Coterie-N", "1");
-        }
-        return all;
     }
 
     /** Passes each page of keys to the callback, percent-encoded as in the API's responses. */
@@ -117,7 +88,6 @@ public final class KeyPages {
             document.path("keys").forEach(key -> keys.add(key.asString()));
             warning.check(document);
             isPartial |= document.path("partial").asBoolean();
-            mayLackKeys |= document.path("partial").asBoolean() && document.has("missingReplicas");
             // The nodes list the next page while the caller works on this one.
             page =
                     document.hasNonNull("next")
@@ -132,9 +102,7 @@ public final class KeyPages {
             KeySpacePath space,
             Map<String, String> headers,
             @Nullable String after) {
-        String target =
-                firstPageTarget(space)
-                        + (after == null ? "" : "&after=" + KeyParameters.percentEncode(after));
+        String target = target(space.path(bucket), PAGE_KEYS, after);
         return CompletableFuture.supplyAsync(
                 () -> client.request("GET", target, headers, null).json(),
                 Thread::startVirtualThread);
@@ -142,10 +110,16 @@ public final class KeyPages {
 
     /** The path and query of the first page. */
     public String firstPageTarget(KeySpacePath space) {
-        return space.path(bucket)
+        return target(space.path(bucket), PAGE_KEYS, null);
+    }
+
+    /** Adds the query of a page to a path. */
+    public String target(String path, int limit, @Nullable String after) {
+        return path
                 + "?limit="
-                + PAGE_KEYS
-                + (prefix == null ? "" : "&prefix=" + KeyParameters.percentEncode(prefix));
+                + limit
+                + (prefix == null ? "" : "&prefix=" + KeyParameters.percentEncode(prefix))
+                + (after == null ? "" : "&after=" + KeyParameters.percentEncode(after));
     }
 
     /** Warns if the page of a range read names missing replicas or regions. It skips the values. */

@@ -6,15 +6,16 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
+import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Regions;
-import coterie.cli.api.ResponseJson;
 import coterie.cli.options.KeyPages;
 import coterie.cli.transfer.ExportIndex.BucketPart;
-import coterie.cluster.bucket.ReplicaCount;
 import coterie.storage.lmdb.file.OwnerOnly;
+import java.io.BufferedOutputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes the directory of {@code export-all} from a running cluster. A second run resumes. */
 final class ClusterExport {
 
+    private static final int BUFFER_BYTES = 64 << 10;
     private static final String NO_SUCH_TABLE = "ResourceNotFoundException";
 
     private final ApiClient api;
@@ -116,85 +118,100 @@ final class ClusterExport {
         Path path = export.file(directory, index);
         OwnerOnly.createDirectory(path.resolveSibling(""));
         OwnerOnly.open(path, CREATE, WRITE).close();
-        try (FileOutputStream out = new FileOutputStream(path.toFile(), true)) {
-            FileChannel file = out.getChannel();
+        try (FileOutputStream stream = new FileOutputStream(path.toFile(), true)) {
+            OutputStream out = new BufferedOutputStream(stream, BUFFER_BYTES);
+            FileChannel file = stream.getChannel();
             boolean resumes = file.size() >= export.bytes();
             file.truncate(resumes ? export.bytes() : 0);
-            Consumer<List<String>> onPage =
-                    keys ->
+            Consumer<@Nullable String> onPage =
+                    position ->
                             Uncheck.run(() -> {
+                                out.flush();
                                 file.force(true);
                                 omissions.save();
-                                if (!keys.isEmpty()) {
-                                    export.save(directory, index, keys.getLast(), file.size());
+                                if (position != null) {
+                                    export.save(directory, index, position, file.size());
                                 }
                                 System.err.println(
                                         export.title(index) + ": " + file.size() + " bytes");
                             });
-
-            ExportCommand.Output output =
-                    new ExportCommand.Output(
-                            bytes -> Uncheck.run(() -> out.write(bytes)),
+            ExportOutput output =
+                    new ExportOutput(
+                            line -> Uncheck.run(() -> out.write(line)),
                             resumes ? export.after() : null,
                             onPage,
                             key -> omissions.add(Omissions.Kind.DELETED_KEY, key));
             if (part.table()) {
                 writeItems(part.bucket(), output, file);
+            } else if (part.strong()) {
+                writeStrongKeys(part.bucket(), output);
             } else {
-                writeKeys(part, output);
+                writeOrdinaryKeys(part, output);
             }
         }
     }
 
-    private void writeItems(String table, ExportCommand.Output out, FileChannel file)
-            throws IOException {
+    private void writeItems(String table, ExportOutput out, FileChannel file) throws IOException {
         try {
             new TableExport(new DynamoClient(api), table, TableImport.BACKOFF)
                     .writeTo(
-                            line -> out.bytes().accept((line + "\n").getBytes(UTF_8)),
+                            line -> out.lines().accept((line + "\n").getBytes(UTF_8)),
                             out.after(),
-                            position -> out.onPage().accept(List.of(position)));
+                            out.onPage()::accept);
         } catch (ProblemException e) {
             omitTable(table, e, Omissions.Kind.INCOMPLETE_TABLE);
             if (e.hasCode(NO_SUCH_TABLE)) {
+                out.onPage().accept(null); // empties the buffer
                 file.truncate(0);
             }
         }
-        out.onPage().accept(List.of());
+        out.onPage().accept(null);
     }
 
-    private void writeKeys(BucketPart part, ExportCommand.Output out) {
-        ApiClient reader = part.strong() ? api : readerOfOrdinaryKeys(part);
-        String readQuorum = readQuorum(reader, part);
-        if (readQuorum == null) {
-            omissions.add(
-                    part.strong() ? Omissions.Kind.STRONG_BUCKET : Omissions.Kind.INCOMPLETE_BUCKET,
-                    part.bucket());
+    private void writeStrongKeys(String bucket, ExportOutput out) {
+        if (isUnavailable(api, KeySpacePath.STRONG.path(bucket))) {
+            omissions.add(Omissions.Kind.STRONG_BUCKET, bucket);
+        } else {
+            new StrongExport(api, new KeyPages(bucket), headers, out).run();
+        }
+    }
+
+    /**
+     * Needs all primaries, since only one may have a write. If members are down, it takes what the
+     * others have, and the node tells whether that can lack an acknowledged write.
+     */
+    private void writeOrdinaryKeys(BucketPart part, ExportOutput out) {
+        String path = OrdinaryExport.path(part.bucket());
+        ApiClient reader = regions.readerOfAllKeys(api);
+        // Where a strict read fails, a sloppy one returns the rest.
+        if (isUnavailable(reader, path)) {
+            reader = reader.withHeader("Coterie-Quorum", "sloppy");
+        }
+        reader =
+                reader.withHeader(
+                        "Coterie-R", buckets.unreachableMembers().isEmpty() ? "all" : "1");
+        if (isUnavailable(reader, path)) {
+            omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, part.bucket());
             return;
         }
         KeyPages pages = new KeyPages(part.bucket());
-        Consumer<List<String>> onPage =
-                keys -> {
+        Consumer<@Nullable String> onPage =
+                position -> {
                     requireNoNewMissingRegion(pages);
-                    out.onPage().accept(keys);
+                    out.onPage().accept(position);
                 };
-        ExportCommand.export(
-                reader,
-                part.space(),
-                pages,
-                readQuorum,
-                false,
-                () -> onPartialRead(part),
-                headers,
-                new ExportCommand.Output(out.bytes(), out.after(), onPage, out.onDeleted()));
+        new OrdinaryExport(
+                        reader,
+                        pages,
+                        headers,
+                        () -> onPartialRead(part),
+                        new ExportOutput(out.lines(), out.after(), onPage, out.onDeleted()))
+                .run();
     }
 
-    /** Where a strict read fails, a sloppy one returns the rest, and says if that is incomplete. */
-    private ApiClient readerOfOrdinaryKeys(BucketPart part) {
-        ApiClient reader = regions.readerOfAllKeys(api);
-        return !buckets.unreachableMembers().isEmpty() && probe(reader, part, null).status() == 503
-                ? reader.withHeader("Coterie-Quorum", "sloppy")
-                : reader;
+    private boolean isUnavailable(ApiClient reader, String path) {
+        return !buckets.unreachableMembers().isEmpty()
+                && reader.request("GET", path + "?limit=1", headers, null).status() == 503;
     }
 
     private void onPartialRead(BucketPart part) {
@@ -213,48 +230,5 @@ final class ClusterExport {
                                 .formatted(region));
             }
         }
-    }
-
-    /**
-     * Returns R for the export: all primaries, since only one may have a write, minus the members
-     * that are down. Records the bucket as incomplete if that R does not overlap its writes.
-     * Returns null if no replica of some keys remains.
-     */
-    private @Nullable String readQuorum(ApiClient reader, BucketPart part) {
-        if (buckets.unreachableMembers().isEmpty()) {
-            return "all";
-        }
-        if (part.strong()) {
-            return probe(reader, part, null).status() == 503 ? null : "all";
-        }
-        ApiClient.ApiResponse all = probe(reader, part, "all");
-        int replicas =
-                all.status() == 503 ? ResponseJson.parse(all.body()).path("required").asInt() : 0;
-        if (replicas == 0) {
-            all.requireSuccess();
-            return "all";
-        }
-        int remaining = replicas - regions.maxDownReplicas();
-        int w = ApiClient.quorumSize(api.bucketProperties(part.bucket()).path("w"), replicas);
-        int overlap = new ReplicaCount.Exactly(w).overlap(replicas);
-        // The members that are down need not be replicas of the same keys.
-        if (overlap > Math.max(1, remaining)) {
-            if (probe(reader, part, Integer.toString(overlap)).status() != 503) {
-                return Integer.toString(overlap);
-            }
-            omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, part.bucket());
-        }
-        if (remaining > 0) {
-            return Integer.toString(remaining);
-        }
-        return probe(reader, part, "1").status() == 503 ? null : "1";
-    }
-
-    private ApiClient.ApiResponse probe(ApiClient reader, BucketPart part, @Nullable String r) {
-        return reader.request(
-                "GET",
-                part.space().path(part.bucket()) + "?limit=1",
-                KeyPages.completeListing(headers, r),
-                null);
     }
 }

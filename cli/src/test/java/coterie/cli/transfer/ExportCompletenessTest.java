@@ -225,7 +225,7 @@ class ExportCompletenessTest {
                 cluster.run(0, "put", "b", key, key).assertSuccess();
                 cluster.run(0, "put", "--strong", "b", key, key).assertSuccess();
             }
-            cluster.run(0, "put", "c", "x;y", "v").assertSuccess();
+            cluster.run(0, "put", "--strong", "c", "x;y", "v").assertSuccess();
             String url =
                     proxy(
                             cluster.api(0),
@@ -250,6 +250,34 @@ class ExportCompletenessTest {
     }
 
     @Test
+    void exportContinuesAfterAnInterruptedPageAsLongAsItAdvances() throws Exception {
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            IntStream.range(0, 30)
+                    .forEach(i -> cluster.run(0, "put", "b", "k%" + i, "v").assertSuccess());
+            String whole = cluster.run(0, "export", "b").assertSuccess();
+            String overload = "{\"status\":429,\"problem\":{\"code\":\"overloaded\"}}\n";
+
+            for (String ending : List.of("", "{\"bucket\":\"b\",\"ke", overload)) {
+                assertThat(exportThroughCut(cluster, 3, ending).assertSuccess()).isEqualTo(whole);
+                assertThat(exportThroughCut(cluster, 0, ending).status()).isEqualTo(1);
+            }
+        }
+    }
+
+    /** Each page that has more than this many keys ends with the text after them. */
+    private CliResult exportThroughCut(EmbeddedCluster cluster, int keys, String ending)
+            throws IOException {
+        UnaryOperator<String> cut =
+                body -> {
+                    List<String> lines = body.lines().toList();
+                    return !body.startsWith("{\"count\"") || lines.size() <= keys + 1
+                            ? body
+                            : String.join("\n", lines.subList(0, keys + 1)) + "\n" + ending;
+                };
+        return run("export", "b", "--url", proxy(cluster.api(0), path -> path, cut));
+    }
+
+    @Test
     void exportWorksThroughOneUrlAndResumedRunReportsEarlierOmissions() throws Exception {
         Path dump = directory.resolve("dump");
         try (EmbeddedCluster cluster = cluster("one", 1)) {
@@ -261,10 +289,12 @@ class ExportCompletenessTest {
             String url =
                     proxy(
                             cluster.api(0),
-                            path -> path.replace("/v1/kv/b?", "/broken?"),
+                            path -> path.replace("/v1/kv-export/b?", "/broken?"),
                             body ->
                                     body.replace(address, closedAddress)
-                                            .replace("[\"k\"]", "[\"gone\",\"k\"]"));
+                                            .replace(
+                                                    "{\"count\":1}",
+                                                    "{\"count\":2}\n{\"status\":404,\"key\":\"gone\"}"));
             assertThat(run("export-all", dump, "--url", url).err())
                     .contains("[1/2] a", "not-found");
             assertThat(Objects.requireNonNull(ExportIndex.load(dump)).properties())

@@ -21,6 +21,12 @@ public interface KeyValueStore {
     /** Reads a key, and replaces all its values in one commit unless they are already right. */
     void importKey(ImportRequest request, Consumer<ImportOutcome> listener);
 
+    /**
+     * Reads a key from as many primaries as respond. The request's R is the minimum, by default one
+     * that overlaps the bucket's w. The result is partial without that overlap.
+     */
+    void exportKey(GetRequest request, Consumer<ReadOutcome> listener);
+
     /** Reads only the record that one member stores, without read repair. */
     void readReplica(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener);
 

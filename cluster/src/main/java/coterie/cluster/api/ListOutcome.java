@@ -1,5 +1,6 @@
 package coterie.cluster.api;
 
+import coterie.storage.scan.ListedRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -10,17 +11,30 @@ public sealed interface ListOutcome permits ListOutcome.Listed, Failure {
      * Live keys in byte order.
      *
      * @param next the value for {@code after} in the next request, or null on the last page
+     * @param values empty, or for an export one for each key. Null if the key must be read
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Listed(List<byte[]> keys, byte @Nullable [] next, Coverage coverage)
+    record Listed(
+            List<byte[]> keys,
+            byte @Nullable [] next,
+            Coverage coverage,
+            List<ReadOutcome.@Nullable Read> values)
             implements ListOutcome {
+
+        public Listed(List<byte[]> keys, byte @Nullable [] next, Coverage coverage) {
+            this(keys, next, coverage, List.of());
+        }
 
         public Listed(List<byte[]> keys, byte @Nullable [] next) {
             this(keys, next, Coverage.COMPLETE);
         }
 
         public long heapBytes() {
-            return keys.stream().mapToLong(ListOutcome::heapBytes).sum();
+            long bytes = keys.stream().mapToLong(ListOutcome::heapBytes).sum();
+            for (ReadOutcome.Read value : values) {
+                bytes += value == null ? 0 : ListedRecord.bytesOf(value.siblings());
+            }
+            return bytes;
         }
 
         /** Whether too few replicas responded, so that keys may be missing or deleted. */

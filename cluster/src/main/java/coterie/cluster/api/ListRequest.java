@@ -33,6 +33,8 @@ public record ListRequest(
     public enum Purpose {
         BROWSE,
         /** See {@link #overlapping}. */
+        OVERLAP,
+        /** See {@link #forExport}. */
         EXPORT,
         /** See {@link #forDelete}. */
         DELETE
@@ -72,10 +74,19 @@ public record ListRequest(
     }
 
     /**
-     * Returns a copy for exporting the keys. Unless it names its R, it fails without enough
+     * Returns a copy that must find all keys. Unless it names its R, it fails without enough
      * primaries to overlap the bucket's w.
      */
     public ListRequest overlapping() {
+        return new ListRequest(
+                bucket, prefix, after, limit, n, r, kind, timeoutNanos, Purpose.OVERLAP);
+    }
+
+    /**
+     * Like {@link #overlapping}, but it reads every replica, and returns the values on which they
+     * agree. Whatever its R, it is partial if it may have missed a write with the bucket's w.
+     */
+    public ListRequest forExport() {
         return new ListRequest(
                 bucket, prefix, after, limit, n, r, kind, timeoutNanos, Purpose.EXPORT);
     }

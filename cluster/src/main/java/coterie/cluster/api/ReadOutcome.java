@@ -81,6 +81,10 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
                     isObservable);
         }
 
+        public Read withShortfall(Failure.QuorumNotMet missed) {
+            return new Read(siblings, receipt, latestWriteMillis, missed, false, isObservable);
+        }
+
         /** Whether the read may have missed writes that it was meant to find. */
         public boolean isPartial() {
             return shortfall != null;

@@ -68,7 +68,10 @@ record AllReplicasPlan(
         QuorumSpec joint =
                 request.purpose() == ListRequest.Purpose.DELETE
                         ? rules.forReplacingRead(read, request.r() != null)
-                        : rules.forOverlappingRead(read, request.r() != null);
+                        : rules.forOverlappingRead(
+                                read,
+                                request.r() != null
+                                        && request.purpose() != ListRequest.Purpose.EXPORT);
         return joint.extras().stream().map(extra -> ReplicaSet.of(list, extra)).distinct().toList();
     }
 

@@ -52,7 +52,10 @@ record ClusterCoverage(
                         coverage ->
                                 listener.accept(
                                         new ListOutcome.Listed(
-                                                page.keys(), page.next(), coverage)));
+                                                page.keys(),
+                                                page.next(),
+                                                coverage,
+                                                page.values())));
             } else {
                 listener.accept(outcome);
             }

@@ -7,8 +7,12 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerReply.Reason;
+import coterie.cluster.register.Ballot;
 import coterie.cluster.shard.Claim;
 import coterie.cluster.shard.ShardContext;
+import coterie.features.scan.ListPartitions.Detail;
+import coterie.features.scan.PartitionPage.Entry;
+import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.scan.Listing;
 import coterie.storage.scan.Page;
@@ -16,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Serves one request for the ordinary keys of a bucket on a replica. */
@@ -58,31 +63,60 @@ public final class KeyListings {
                                 nowMillis));
             }
         }
-        shard.engine()
-                .scan(
-                        new Listing.Merged.OfKeys(listings, limit),
-                        result -> listener.accept(reply(starts, before, result)));
+        if (request.detail() == Detail.KEYS) {
+            shard.engine()
+                    .scan(
+                            new Listing.Merged.OfKeys(listings, limit),
+                            result ->
+                                    listener.accept(
+                                            reply(
+                                                    starts,
+                                                    before,
+                                                    result,
+                                                    key -> new Entry(key, Ballot.NONE, true))));
+        } else {
+            shard.engine()
+                    .scan(
+                            new Listing.Merged.OfRecords(
+                                    listings, limit, maxRecordBytes(starts.size())),
+                            result -> listener.accept(reply(starts, before, result, Entry::of)));
+        }
     }
 
-    private PeerReply reply(
+    /** A frame has room for all siblings of one key, and so for as many bytes of records. */
+    private long maxRecordBytes(int partitionCount) {
+        int allPartitions =
+                Key.isWithinOneCollection(request.bucket(), request.prefix())
+                        ? 1
+                        : shard.rings().readRing().partitioner().partitions();
+        return request.detail() == Detail.DIGESTS
+                ? 0
+                : Math.min(
+                        ListOperation.MAX_RECORD_BYTES * partitionCount / allPartitions,
+                        shard.settings().siblingLimits().maxBytes());
+    }
+
+    private <E> PeerReply reply(
             List<ListPartitions.Start> starts,
             List<Claim.Evidence> before,
-            Listing.Merged.@Nullable Pages<byte[]> result) {
+            Listing.Merged.@Nullable Pages<E> result,
+            Function<E, Entry> toEntry) {
         if (result == null) {
             return shard.rejection(request, Reason.OVERLOADED);
         }
         List<PartitionPage> pages = new ArrayList<>(starts.size());
-        Iterator<Page<byte[], byte[]>> scanned = result.pages().iterator();
+        Iterator<Page<E, byte[]>> scanned = result.pages().iterator();
         for (int i = 0; i < starts.size(); i++) {
             if (before.get(i).claim().mayBeLost()) {
                 pages.add(PartitionPage.rejected(reasonFor(before.get(i))));
             } else {
-                Page<byte[], byte[]> page = scanned.next();
+                Page<E, byte[]> page = scanned.next();
                 pages.add(
-                        PartitionPage.ofOrdinaryKeys(
-                                page.entries(),
+                        new PartitionPage(
+                                page.entries().stream().map(toEntry).toList(),
                                 page.resumeAfter(),
-                                isVerified(starts.get(i).partition(), before.get(i))));
+                                isVerified(starts.get(i).partition(), before.get(i)),
+                                null));
             }
         }
         return new ListPartitions.Pages(

@@ -1,7 +1,6 @@
 package coterie.features.scan;
 
 import coterie.cluster.api.Failure.ReplicaState;
-import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
@@ -103,6 +102,16 @@ final class KeyStream {
     /** Identifies the reply that had the current page. */
     int replyNumber() {
         return replyNumber;
+    }
+
+    /** The first stream, which has the nearest replica, fetches the records for all. */
+    ListPartitions.Detail detail() {
+        if (!group.comparesRecords) {
+            return ListPartitions.Detail.KEYS;
+        }
+        return equals(group.streams.getFirst())
+                ? ListPartitions.Detail.RECORDS
+                : ListPartitions.Detail.DIGESTS;
     }
 
     boolean isExpandingRun() {
@@ -221,7 +230,7 @@ final class KeyStream {
         long previousBytes = pageBytes;
         pageBytes = 0;
         for (PartitionPage.Entry entry : next.entries()) {
-            pageBytes += ListOutcome.heapBytes(entry.key());
+            pageBytes += entry.heapBytes();
         }
         if (!listing.tryAddKeyBytes(pageBytes - previousBytes)) {
             return;

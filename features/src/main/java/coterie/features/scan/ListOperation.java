@@ -4,6 +4,7 @@ import coterie.cluster.api.Coverage;
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
+import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
@@ -16,10 +17,12 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.ring.PreferenceList;
+import coterie.storage.scan.ListedRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With an {@link AllReplicasPlan}, a partition starts with a stream for every replica, and drops
  * those that fail or are too slow. Ordinary keys have no ballots, so a {@link DeletedKeyCheck}
- * decides on the keys that only some streams have.
+ * decides on the keys that only some streams have. For an export, the streams also bring records.
  */
 public final class ListOperation extends ScanOperation<ListOutcome> {
 
@@ -55,6 +58,9 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
 
     /** The merge pauses after this many keys, so that the shard can serve other requests. */
     static final int MAX_MERGED_PER_TASK = 2_048;
+
+    /** The limit on the records in a page. Its further keys have none. */
+    static final long MAX_RECORD_BYTES = 4 << 20;
 
     private static final long MERGE_PAUSE_NANOS = 1_000;
 
@@ -67,6 +73,10 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
     private final PageRequests pageRequests;
     private final Function<PreferenceList, ListingPlan> planner;
     private final SortedSet<byte[]> listedKeys = new TreeSet<>(Arrays::compareUnsigned);
+
+    /** By the arrays in {@link #listedKeys}. */
+    private final IdentityHashMap<byte[], ReadOutcome.Read> records = new IdentityHashMap<>();
+
     private final List<DisputedKey> disputedKeys = new ArrayList<>();
     private final PriorityQueue<KeyStream> mergeQueue = new PriorityQueue<>(KeyStream::compare);
     private final Map<PartitionId, List<KeyStream>> streams = new HashMap<>();
@@ -78,6 +88,7 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
     /** The heap of the listed keys, and of the latest page of each stream. */
     private long keyBytes;
 
+    private long recordBytes;
     private boolean isCheckingKeys;
     private Coverage coverage = Coverage.COMPLETE;
 
@@ -148,7 +159,8 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
                                 partition,
                                 plan,
                                 shard().peers().rank(plan.replicas()),
-                                Round.of(List.of(list), source.quorum()));
+                                Round.of(List.of(list), source.quorum()),
+                                source.listsRecords(partition));
                 for (int i = 0; i < plan.streamCount(); i++) {
                     group.streams.add(new KeyStream(this, shard(), request, group));
                 }
@@ -198,7 +210,7 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
     /** Counts keys, or ends the listing as overloaded and returns false. */
     boolean tryAddKeyBytes(long bytes) {
         keyBytes += bytes;
-        if (!tryGrowReservation(keyBytes)) {
+        if (!tryGrowReservation(keyBytes + recordBytes)) {
             shard().recordEvent(Event.REQUEST_SHED);
             finish(Failure.Overloaded.OVERLOADED);
         }
@@ -255,12 +267,7 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
                 return;
             }
             if (isListed) {
-                keyBytes += ListOutcome.heapBytes(entry.key());
-                listedKeys.add(entry.key());
-                DisputedKey disputed = smallest.group.disputeOver(request.bucket(), entry.key());
-                if (disputed != null) {
-                    disputedKeys.add(disputed);
-                }
+                addToPage(entry.key(), smallest.group);
             }
             if (listedKeys.size() > request.limit() && disputedKeys.isEmpty()) {
                 finishPage();
@@ -277,6 +284,30 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
                 mergeQueue.add(smallest);
             }
         }
+    }
+
+    private void addToPage(byte[] key, StreamGroup group) {
+        keyBytes += ListOutcome.heapBytes(key);
+        listedKeys.add(key);
+        ReadOutcome.Read record =
+                recordBytes < MAX_RECORD_BYTES ? group.unanimousRecord(key, shard()) : null;
+        if (record != null) {
+            recordBytes += ListedRecord.bytesOf(record.siblings());
+            records.put(key, record);
+            return;
+        }
+        DisputedKey disputed = group.disputeOver(request.bucket(), key);
+        if (disputed != null) {
+            disputedKeys.add(disputed);
+        }
+    }
+
+    private void finishWith(List<byte[]> keys, byte @Nullable [] next) {
+        List<ReadOutcome.@Nullable Read> values =
+                records.isEmpty()
+                        ? List.of()
+                        : source.toValues(keys.stream().map(records::get).toList());
+        finish(new ListOutcome.Listed(keys, next, coverage, values));
     }
 
     /**
@@ -305,9 +336,7 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
 
     private void finishPage() {
         List<byte[]> keys = listedKeys.stream().limit(request.limit()).toList();
-        finish(
-                new ListOutcome.Listed(
-                        keys, listedKeys.size() > keys.size() ? keys.getLast() : null, coverage));
+        finishWith(keys, listedKeys.size() > keys.size() ? keys.getLast() : null);
     }
 
     /** The last quarter of the timeout is left for filling the page with unchecked keys. */
@@ -354,12 +383,11 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
         SortedSet<byte[]> decided = new TreeSet<>(listedKeys);
         result.deletedKeys().forEach(key -> decided.add(key.bytes()));
         decided.tailSet(unchecked.bytes()).clear();
-        finish(
-                decided.isEmpty()
-                        ? Objects.requireNonNullElse(
-                                result.failure(), Failure.Overloaded.OVERLOADED)
-                        : new ListOutcome.Listed(
-                                List.copyOf(listedKeys), decided.getLast(), coverage));
+        if (decided.isEmpty()) {
+            finish(Objects.requireNonNullElse(result.failure(), Failure.Overloaded.OVERLOADED));
+        } else {
+            finishWith(List.copyOf(listedKeys), decided.getLast());
+        }
     }
 
     /** Returns whether the merge must wait, because a run may hide a newer delete of the key. */
@@ -380,7 +408,7 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
                 && disputedKeys.isEmpty()
                 && awaitedStreams.stream().noneMatch(KeyStream::isOverdue)) {
             // A short page makes progress where a full one would time out on every attempt.
-            finish(new ListOutcome.Listed(List.copyOf(listedKeys), listedKeys.getLast(), coverage));
+            finishWith(List.copyOf(listedKeys), listedKeys.getLast());
             return;
         }
         shard().recordEvent(Event.REQUEST_TIMED_OUT);

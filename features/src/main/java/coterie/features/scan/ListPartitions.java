@@ -31,10 +31,33 @@ public record ListPartitions(
         String bucket,
         byte[] prefix,
         int limit,
-        List<Start> starts)
+        List<Start> starts,
+        Detail detail)
         implements PeerRequest<ListPartitions.Pages> {
 
     private static final int MIN_START_BYTES = 3;
+
+    private static final int STRONG = 1;
+    private static final int DIGESTS = 2;
+    private static final int RECORDS = 4;
+
+    /** What to send of each ordinary key. Anything but keys needs the cluster version 0.11. */
+    public enum Detail {
+        KEYS,
+        DIGESTS,
+        RECORDS
+    }
+
+    public ListPartitions(
+            long id,
+            Epoch epoch,
+            boolean isStrong,
+            String bucket,
+            byte[] prefix,
+            int limit,
+            List<Start> starts) {
+        this(id, epoch, isStrong, bucket, prefix, limit, starts, Detail.KEYS);
+    }
 
     public ListPartitions {
         if (starts.isEmpty()) {
@@ -81,7 +104,10 @@ public record ListPartitions(
 
     @Override
     public void encode(Output out) {
-        out.u8(isStrong ? 1 : 0);
+        out.u8(
+                (isStrong ? STRONG : 0)
+                        | (detail == Detail.DIGESTS ? DIGESTS : 0)
+                        | (detail == Detail.RECORDS ? RECORDS : 0));
         MessageFields.putBucket(out, bucket);
         MessageFields.putBytes(out, prefix);
         out.u32(limit);
@@ -94,7 +120,11 @@ public record ListPartitions(
     }
 
     static ListPartitions decode(long id, Epoch epoch, Input in) throws MalformedException {
-        boolean isStrong = in.u8() != 0;
+        int flags = in.u8();
+        Detail detail =
+                (flags & RECORDS) != 0
+                        ? Detail.RECORDS
+                        : (flags & DIGESTS) != 0 ? Detail.DIGESTS : Detail.KEYS;
         String bucket = MessageFields.readBucket(in);
         byte[] prefix = MessageFields.readBytes(in);
         int limit = MessageFields.readNonNegativeInt(in);
@@ -104,7 +134,8 @@ public record ListPartitions(
         for (int i = 0; i < count; i++) {
             starts.add(new Start(MessageFields.readPartition(in), positions.read(in)));
         }
-        return new ListPartitions(id, epoch, isStrong, bucket, prefix, limit, starts);
+        return new ListPartitions(
+                id, epoch, (flags & STRONG) != 0, bucket, prefix, limit, starts, detail);
     }
 
     private static int partitionCount(Input in, int minBytesEach) throws MalformedException {

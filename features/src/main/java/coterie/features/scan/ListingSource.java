@@ -8,6 +8,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** A key space that can be listed. It defines which replicas hold the keys. */
 public interface ListingSource {
@@ -28,6 +29,16 @@ public interface ListingSource {
     /** Reads one key from a quorum. Only a source that {@link #mustBeComplete} is asked to. */
     default void read(Key key, long timeoutNanos, Consumer<ReadOutcome> listener) {
         throw new IllegalStateException("this listing does not read single keys");
+    }
+
+    /** Whether the listing returns the records of this partition on which all replicas agree. */
+    default boolean listsRecords(PartitionId partition) {
+        return false;
+    }
+
+    /** Returns what the client may see of such records, or none if it must read the keys. */
+    default List<ReadOutcome.@Nullable Read> toValues(List<ReadOutcome.@Nullable Read> records) {
+        return List.of();
     }
 
     /** Whether a replica counts only if it has lost no writes. */

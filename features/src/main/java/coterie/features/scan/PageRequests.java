@@ -31,7 +31,7 @@ final class PageRequests {
         }
     }
 
-    private record ReplicaShard(NodeId replica, int index) {}
+    private record ReplicaShard(NodeId replica, int index, ListPartitions.Detail detail) {}
 
     private final ListOperation listing;
     private final ShardContext shard;
@@ -68,7 +68,8 @@ final class PageRequests {
                 int index =
                         shard.peers().shardsOf(fetch.replica()).shardOf(fetch.start().partition());
                 byShard.computeIfAbsent(
-                                new ReplicaShard(fetch.replica(), index), _ -> new ArrayList<>())
+                                new ReplicaShard(fetch.replica(), index, fetch.stream().detail()),
+                                _ -> new ArrayList<>())
                         .add(fetch);
             }
         }
@@ -115,7 +116,8 @@ final class PageRequests {
                                 request.bucket(),
                                 request.prefix(),
                                 limit,
-                                starts),
+                                starts,
+                                fetches.getFirst().stream().detail()),
                 reply -> onPages(replica, fetches, limit, reply),
                 failure -> fetches.forEach(fetch -> onFailure(fetch, failure)));
     }

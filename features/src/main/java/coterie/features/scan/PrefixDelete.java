@@ -94,7 +94,7 @@ public sealed interface PrefixDelete {
 
         /** A partial listing of all replicas only has too many keys, which does no harm here. */
         private static ListOutcome ignoringExtraKeys(ListOutcome outcome) {
-            return outcome instanceof Listed(var keys, var next, Coverage coverage)
+            return outcome instanceof Listed(var keys, var next, Coverage coverage, var _)
                             && coverage.missingReplicas().isEmpty()
                     ? new Listed(keys, next, Coverage.withoutRegions(coverage.missingRegions()))
                     : outcome;

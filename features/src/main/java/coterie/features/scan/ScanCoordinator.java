@@ -43,13 +43,15 @@ public record ScanCoordinator(ShardContext shard, Replica replica) {
         }
         // While n or w changes, one replica may lack any key.
         boolean isCheap =
-                readsOneReplica(request.n(), request.r(), bucket)
+                request.purpose() != ListRequest.Purpose.EXPORT
+                        && readsOneReplica(request.n(), request.r(), bucket)
                         && (mustBeComplete
                                 ? !bucket.quorumChange().isInProgress()
                                 : bucket.earlierN().isEmpty());
         // An export also wants the writes that requests have made local.
         boolean namesRegions =
                 request.purpose() == ListRequest.Purpose.EXPORT
+                        || request.purpose() == ListRequest.Purpose.OVERLAP
                         || !overlapsAllRegions(mustBeComplete, kind, bucket);
         ClusterCoverage coverage =
                 new ClusterCoverage(shard, request.n(), mustBeComplete ? kind : null, namesRegions);
@@ -57,7 +59,7 @@ public record ScanCoordinator(ShardContext shard, Replica replica) {
                         shard,
                         request,
                         new OrdinaryKeyListingSource(
-                                shard, replica, quorum, isCheap, mustBeComplete),
+                                shard, replica, quorum, isCheap, mustBeComplete, request),
                         list ->
                                 isCheap
                                         ? ListingPlan.AnyQuorum.of(quorum, list)

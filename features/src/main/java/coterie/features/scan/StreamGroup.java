@@ -2,6 +2,9 @@ package coterie.features.scan;
 
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.api.QuorumReceipt;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.shard.ShardContext;
 import coterie.features.scan.DeletedKeyCheck.DisputedKey;
 import coterie.replication.quorum.ReplicaSet;
 import coterie.replication.quorum.Round;
@@ -14,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +26,7 @@ final class StreamGroup {
 
     final PartitionId partition;
     final ListingPlan plan;
+    final boolean comparesRecords;
     final List<KeyStream> streams = new ArrayList<>();
 
     /** The replicas that no stream is using, the best first. */
@@ -29,8 +34,15 @@ final class StreamGroup {
 
     private final Round round;
     private boolean hasHadFailure;
+    private @Nullable QuorumReceipt receipt;
 
-    StreamGroup(PartitionId partition, ListingPlan plan, List<NodeId> rankedReplicas, Round round) {
+    StreamGroup(
+            PartitionId partition,
+            ListingPlan plan,
+            List<NodeId> rankedReplicas,
+            Round round,
+            boolean comparesRecords) {
+        this.comparesRecords = comparesRecords;
         this.partition = partition;
         this.plan = plan;
         this.spares = new ArrayDeque<>(rankedReplicas);
@@ -98,6 +110,29 @@ final class StreamGroup {
         return omittingCount == 0
                 ? null
                 : new DisputedKey(Key.of(bucket, key), nodes, omittingCount);
+    }
+
+    /**
+     * Returns the record of the streams' smallest key if every replica has the same one, and has
+     * lost no writes. No read could then return anything else.
+     */
+    ReadOutcome.@Nullable Read unanimousRecord(byte[] key, ShardContext shard) {
+        KeyStream first = streams.getFirst();
+        if (!comparesRecords || !isHealthy() || !first.startsWith(key)) {
+            return null;
+        }
+        PartitionPage.Entry entry = first.head();
+        for (KeyStream stream : streams) {
+            if (!stream.startsWith(key)
+                    || !Objects.equals(stream.head().digest(), entry.digest())) {
+                return null;
+            }
+        }
+        if (receipt == null) {
+            List<Target> replicas = plan.replicas().stream().map(Target::primary).toList();
+            receipt = new QuorumReceipt(replicas, replicas.size(), shard.self(), shard.epoch());
+        }
+        return entry.siblings() == null ? null : new ReadOutcome.Read(entry.siblings(), receipt);
     }
 
     Failure quorumNotMet() {

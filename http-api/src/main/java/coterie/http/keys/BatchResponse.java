@@ -40,6 +40,9 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
     private long partStartNanos = System.nanoTime();
     private boolean isFirstResult = true;
 
+    /** Whether a complete read of a value is written without its status, as an object document. */
+    private boolean writesDocuments;
+
     /** The bytes rendered on the event loop since a worker last interrupted the sequence. */
     private long inlineBytes;
 
@@ -73,6 +76,14 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
                         exchange, isNdjson ? BatchRoute.NDJSON_TYPE : Json.CONTENT_TYPE, onReady);
         this.onEnd = onEnd;
         this.json = Json.generator(part);
+    }
+
+    /** Sends the first line of an export at once, so that the client can ask for the next page. */
+    void beginExport(byte[] firstLine) {
+        writesDocuments = true;
+        part.writeBytes(firstLine);
+        part.write('\n');
+        send(part.take());
     }
 
     @Override
@@ -116,7 +127,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
     private byte[] render(KeyResult result) {
         json.writeRaw(isNdjson ? "" : isFirstResult ? "{\"results\":[" : ",");
         isFirstResult = false;
-        write(result, json);
+        write(result);
         json.writeRaw(isNdjson ? "\n" : "");
         long now = System.nanoTime();
         if (part.size() < FLUSH_THRESHOLD_BYTES && now - partStartNanos < FLUSH_INTERVAL_NANOS) {
@@ -127,9 +138,11 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         return part.take();
     }
 
-    private static void write(KeyResult result, JsonGenerator json) {
+    private void write(KeyResult result) {
         json.writeStartObject();
-        json.writeNumberProperty("status", result.status());
+        if (!writesDocuments || result.siblings() == null || result.partialRead() != null) {
+            json.writeNumberProperty("status", result.status());
+        }
         Key key = result.key();
         if (key != null) {
             ObjectDocument.writeKey(key, json);

@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
 final class BatchRun {
 
     /** Starts a validated request. */
-    private interface Action {
+    interface Action {
         void start(long timeoutNanos, Consumer<KeyResult> listener);
     }
 
-    private record Item(@Nullable Key key, ApiOperation operation, @Nullable Use use, Action action)
+    record Item(@Nullable Key key, ApiOperation operation, @Nullable Use use, Action action)
             implements Subrequests.Subrequest<KeyResult> {
 
         @Override

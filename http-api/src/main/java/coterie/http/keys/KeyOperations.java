@@ -216,7 +216,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
         };
     }
 
-    private KeyResult result(Key key, RequestHeaders options, ReadOutcome outcome) {
+    KeyResult result(Key key, RequestHeaders options, ReadOutcome outcome) {
         return switch (outcome) {
             case ReadOutcome.Read read ->
                     result(key, read).withPartialRead(read.partialRead(), read.lacksOnlyMajority());

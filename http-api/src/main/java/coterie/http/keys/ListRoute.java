@@ -44,7 +44,7 @@ public final class ListRoute {
     private static final int KEY_OVERHEAD_BYTES = 16;
 
     /** A listing asks every shard, however few keys it finds. */
-    private static final int LISTING_WORK = 8 * Work.REQUEST;
+    static final int LISTING_WORK = 8 * Work.REQUEST;
 
     private static final Set<String> PARAMETERS =
             Set.of("prefix", "after", "limit", "values", "from", "before", "partition", "reverse");
@@ -231,12 +231,16 @@ public final class ListRoute {
     private static byte[] toJson(ListOutcome.Listed listed) {
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("keys", listed.keys().stream().map(PercentEncoding::encode).toList());
+        describePage(document, listed);
+        return Json.bytes(document);
+    }
+
+    static void describePage(Map<String, Object> document, ListOutcome.Listed listed) {
         byte[] next = listed.next();
         if (next != null) {
             document.put("next", PercentEncoding.encode(next));
         }
         addCoverageFields(document, listed.coverage());
-        return Json.bytes(document);
     }
 
     static void addCoverageHeader(HttpExchange exchange, Coverage coverage) {

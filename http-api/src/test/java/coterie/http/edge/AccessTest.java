@@ -65,7 +65,8 @@ class AccessTest {
                 String path = route.path().template().replaceAll("\\{\\w+}", "x");
                 boolean isRead = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
                 boolean isKeyRoute =
-                        path.matches("/v1/(kv|siblings|strong|locks|changes)(-json|-import)?/.*");
+                        path.matches(
+                                "/v1/(kv|siblings|strong|locks|changes)(-json|-import|-export)?/.*");
                 boolean isAdminRoute =
                         path.matches("/v1/(tokens|node/b|\\w+-restore).*")
                                 || (!isRead && path.matches("/v1/(cluster|buckets|anti|node).*"));

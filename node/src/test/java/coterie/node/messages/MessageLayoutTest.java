@@ -26,6 +26,7 @@ import coterie.cluster.message.PositionReport;
 import coterie.cluster.message.RingReport;
 import coterie.cluster.message.Rumour;
 import coterie.cluster.message.TransferStatus;
+import coterie.cluster.register.Ballot;
 import coterie.cluster.status.Health;
 import coterie.cluster.status.SlowRequest;
 import coterie.consensus.LogSlot;
@@ -312,9 +313,13 @@ class MessageLayoutTest {
                         + "000301");
         List<PartitionPage> pages =
                 List.of(
-                        PartitionPage.ofOrdinaryKeys(List.of(key), key, true),
+                        new PartitionPage(
+                                List.of(new PartitionPage.Entry(key, Ballot.NONE, true)),
+                                key,
+                                true,
+                                null),
                         PartitionPage.rejected(PeerReply.Reason.OVERLOADED),
-                        PartitionPage.ofOrdinaryKeys(List.of(), key, false));
+                        new PartitionPage(List.of(), key, false, null));
         assertLayout(
                 new ListPartitions.Pages(ID, EPOCH, 4, true, pages),
                 "8d" + HEADER + "03" + "01" + "03" + "01020107" + "01010701" + "0202" + "000100");

@@ -666,6 +666,11 @@ final class PlainClient {
         }
 
         @Override
+        public void exportKey(GetRequest request, Consumer<ReadOutcome> listener) {
+            store.exportKey(request, listener);
+        }
+
+        @Override
         public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
             losses.onAcceptance(timeoutNanos);
             store.dropLostRanges(bucket, timeoutNanos, onDone);

@@ -106,6 +106,7 @@ final class BackgroundReader {
         boolean isLimited =
                 scan instanceof RangeScan
                         || scan instanceof RegisterListing
+                        || scan instanceof Listing.Merged.OfRecords
                         || scan instanceof Listing.Merged.OfRegisters;
         P page =
                 isLimited && undeliveredBytes.get() >= MAX_UNDELIVERED_BYTES
@@ -180,6 +181,7 @@ final class BackgroundReader {
             case Listing listing -> (P) ranges.keys(listing);
             case RegisterListing listing -> (P) ranges.registers(listing);
             case Listing.Merged.OfKeys keys -> (P) MergedListingReader.read(ranges, keys);
+            case Listing.Merged.OfRecords keys -> (P) MergedListingReader.read(ranges, keys);
             case Listing.Merged.OfRegisters keys -> (P) MergedListingReader.read(ranges, keys);
             case RangeScan.OfRecords range -> (P) ranges.records(range);
             case RangeScan.OfRegisters range -> (P) ranges.registers(range);

@@ -89,6 +89,15 @@ public record Listing(
         record OfKeys(List<Listing> partitions, int limit) implements Merged<Pages<byte[]>> {}
 
         /**
+         * Lists ordinary keys with their small records, which the listing has to read anyway.
+         *
+         * @param limit how many keys are needed of all partitions together
+         * @param maxRecordBytes once the records have this size, further keys have only a digest
+         */
+        record OfRecords(List<Listing> partitions, int limit, long maxRecordBytes)
+                implements Merged<Pages<ListedRecord>> {}
+
+        /**
          * Lists strong keys.
          *
          * @param limit how many rows outside runs are needed of all partitions together

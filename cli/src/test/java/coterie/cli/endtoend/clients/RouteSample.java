@@ -61,6 +61,7 @@ record RouteSample(String route, String query, Kind kind, String body) {
         String table = "{'TableName':'" + TABLE + "',";
         return List.of(
                 new RouteSample("GET /v1/kv/{bucket}/{key}", "?replica={replica}", VALUE, ""),
+                new RouteSample("GET /v1/kv-export/{bucket}", "", VALUE, ""),
                 new RouteSample("GET /v1/siblings/{bucket}/{key}", "", VALUE, ""),
                 new RouteSample("POST /v1/kv/{bucket}/{key}", "", MAP, update),
                 new RouteSample("POST /v1/strong/{bucket}/{key}", "", STRONG, "{'increment':10}"),

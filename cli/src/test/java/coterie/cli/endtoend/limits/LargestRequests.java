@@ -136,6 +136,11 @@ final class LargestRequests {
             case "/v1/strong/{bucket}/{key}" -> strongKeyCases(method);
             case "/v1/kv/{bucket}", "/v1/strong/{bucket}" ->
                     listingCases(method, pattern.replace("{bucket}", ""));
+            case "/v1/kv-export/{bucket}" ->
+                    List.of(
+                            same("keys", request(method, "/v1/kv-export/names?limit=10000")),
+                            same("values", request(method, "/v1/kv-export/b?prefix=value")),
+                            same("siblings", request(method, "/v1/kv-export/b?prefix=siblings")));
             case "/v1/siblings/{bucket}/{key}" ->
                     List.of(
                             read("GET", "siblings", "value", KEYS),

@@ -1,17 +1,22 @@
 package coterie.storage.core.read;
 
 import coterie.ring.Key;
+import coterie.storage.row.RecordLookup;
 import coterie.storage.row.RegisterRow;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.scan.ListedRecord;
 import coterie.storage.scan.Listing;
 import coterie.storage.scan.Listing.Merged.Pages;
 import coterie.storage.scan.Page;
 import coterie.storage.scan.RangeEntry;
 import coterie.storage.scan.RegisterListing;
 import coterie.storage.scan.ShardTable;
+import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -41,6 +46,7 @@ public final class MergedListingReader<E> {
 
     private static final int MAX_KEYS_AT_A_TIME = 512;
     private static final int BYTES_BESIDE_KEY = 4;
+    private static final int DIGEST_BYTES = 16;
     private static final int BYTES_BESIDE_STRONG_KEY = 64;
 
     /**
@@ -105,6 +111,31 @@ public final class MergedListingReader<E> {
                         _ -> 0,
                         BYTES_BESIDE_KEY);
         return new MergedListingReader<>(ranges, source, scan.limit()).read(scan.partitions());
+    }
+
+    public static Pages<ListedRecord> read(RangeReader ranges, Listing.Merged.OfRecords scan) {
+        AtomicLong room = new AtomicLong(scan.maxRecordBytes());
+        Source<ListedRecord> source =
+                new Source<>(
+                        ShardTable.LISTING,
+                        (_, rest) -> ranges.list(rest, (key, record) -> listed(key, record, room)),
+                        ListedRecord::key,
+                        _ -> true,
+                        _ -> 0,
+                        BYTES_BESIDE_KEY + DIGEST_BYTES);
+        return new MergedListingReader<>(ranges, source, scan.limit()).read(scan.partitions());
+    }
+
+    private static ListedRecord listed(Key key, RecordLookup record, AtomicLong room) {
+        Siblings siblings = record.siblings();
+        long bytes = ListedRecord.bytesOf(siblings);
+        if (record.needsRecovery() || record.isLost() || bytes > ListedRecord.MAX_BYTES) {
+            return new ListedRecord(key.bytes(), null, null);
+        }
+        return new ListedRecord(
+                key.bytes(),
+                new ReplicatedRecord(siblings, 1).digest(key),
+                room.addAndGet(-bytes) >= 0 ? siblings : null);
     }
 
     public static Listing.Merged.RegisterPages read(

@@ -31,6 +31,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -144,29 +145,35 @@ public final class RangeReader {
     }
 
     public Page<byte[], byte[]> keys(Listing listing) {
+        return list(listing, (key, _) -> key.bytes());
+    }
+
+    /** Returns an entry for each live key. */
+    <E> Page<E, byte[]> list(Listing listing, BiFunction<Key, RecordLookup, E> toEntry) {
         RangeScan.OfRecords scan =
                 new RangeScan.OfRecords(
                         listing.keyRange(),
                         listing.limit(),
                         PageReader.MAX_LISTING_PAGE_BYTES,
                         DeletedRun.UNLIMITED);
-        Decoder<Key> decoder =
+        Decoder<E> decoder =
                 at -> {
                     RecordLookup record = at.record();
                     boolean isLive = record.isLost() || listing.isLive(record.siblings());
                     return new Decoded<>(
-                            isLive ? at.key() : null,
+                            isLive ? toEntry.apply(at.key(), record) : null,
                             digestIfDeleted(at.key(), record),
                             Math.max(PageReader.MIN_BYTES_PER_KEY, record.siblings().sizeBytes()));
                 };
-        Page<RangeEntry<Key>, Key> page = read(scan, ShardTable.LISTING, 0, decoder);
-        List<byte[]> keys =
-                page.entries().stream()
-                        .filter(entry -> entry instanceof RangeEntry.Stored)
-                        .map(entry -> entry.key().bytes())
-                        .toList();
+        Page<RangeEntry<E>, Key> page = read(scan, ShardTable.LISTING, 0, decoder);
+        List<E> entries = new ArrayList<>(page.entries().size());
+        for (RangeEntry<E> entry : page.entries()) {
+            if (entry instanceof RangeEntry.Stored<E> stored) {
+                entries.add(stored.value());
+            }
+        }
         Key last = page.resumeAfter();
-        return new Page<>(keys, last == null ? null : last.bytes());
+        return new Page<>(entries, last == null ? null : last.bytes());
     }
 
     public Page<RangeEntry<RecordLookup>, Key> records(RangeScan.OfRecords scan) {
