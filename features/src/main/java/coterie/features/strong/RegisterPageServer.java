@@ -50,7 +50,7 @@ record RegisterPageServer(
         shard.engine().scan(scan, page -> listener.accept(buildFetchReply(request, state, page)));
     }
 
-    /** Rejects a query of the digests and returns false, unless this replica is complete. */
+    /** Rejects a comparison and returns false, unless this replica is complete. */
     boolean checkComplete(
             RegisterRequest<?> request, PartitionId partition, Consumer<PeerReply> onRejected) {
         PeerReply rejection = rejectionIfNotReady(request, partition, false);
@@ -111,10 +111,8 @@ record RegisterPageServer(
      * Returns the keys for which this replica has a lower ballot than the sender, or no register.
      */
     void compare(RegisterRequest.Compare request, Consumer<PeerReply> listener) {
-        PeerReply rejection = rejectionIfNotReady(request, request.partition(), false);
-        if (rejection != null || request.ballots().isEmpty()) {
-            listener.accept(
-                    rejection != null ? rejection : shard.rejection(request, Reason.MISDIRECTED));
+        if (request.ballots().isEmpty()) {
+            listener.accept(shard.rejection(request, Reason.MISDIRECTED));
             return;
         }
         PartitionState state = Objects.requireNonNull(partitions.state(request.partition()));

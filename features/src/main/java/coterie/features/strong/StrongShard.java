@@ -264,8 +264,10 @@ public final class StrongShard implements StrongKeyDamage {
                     coordinator.onForwardedRequest(from, propose, onReply);
             case RegisterRequest.Fetch fetch -> pageServer.fetch(fetch, onReply);
             case RegisterRequest.Compare compare -> {
-                sweeps.staleReplicas().onCompareRequest(from, compare);
-                pageServer.compare(compare, onReply);
+                if (pageServer.checkComplete(compare, compare.partition(), onReply)) {
+                    sweeps.staleReplicas().onCompareRequest(from, compare);
+                    pageServer.compare(compare, onReply);
+                }
             }
             case RegisterRequest.TreeNode node -> {
                 if (pageServer.checkComplete(node, node.partition(), onReply)) {

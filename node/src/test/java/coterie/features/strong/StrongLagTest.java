@@ -9,13 +9,17 @@ import static coterie.features.strong.StrongScriptedCluster.unconditionalWrite;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.environment.Event;
+import coterie.cluster.message.PeerReply;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.status.Lag;
 import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StoredRegister;
 import coterie.node.testkit.ScriptedCluster;
+import coterie.ring.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -91,6 +95,22 @@ class StrongLagTest {
         cluster.disk(proposer).clearFaults();
 
         assertCatchesUp(proposer, 1, 15_000);
+    }
+
+    @Test
+    void missedVoteInAPartitionThatDoesNotExistIsRejected() {
+        var request =
+                new RegisterRequest.Compare(
+                        -1,
+                        cluster.membership().epoch(),
+                        PartitionId.of(4_000),
+                        new TreeMap<>(Map.of(StrongScriptedCluster.key("k"), Ballot.NONE)));
+
+        cluster.node("n1").peerListener().onMessage(ScriptedCluster.id("n2"), request);
+
+        assertThat(laggingMembers()).isEmpty();
+        assertThat(cluster.sentBy("n1", PeerReply.Refused.class))
+                .contains(new PeerReply.Refused(-1, request.epoch(), PeerReply.Reason.NOT_READY));
     }
 
     @Test
