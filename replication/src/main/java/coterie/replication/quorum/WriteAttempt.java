@@ -50,7 +50,7 @@ final class WriteAttempt {
     private final PutRequest request;
     private final QuorumSpec quorum;
     private final Target self;
-    private final long patienceNanos;
+    private final long storageTimeoutNanos;
     private final Listener listener;
     private final BucketProperties bucket;
     private final long deadline;
@@ -75,21 +75,22 @@ final class WriteAttempt {
 
     /**
      * @param self this node, as a primary or as the fallback for one
-     * @param patienceNanos how long the storage may take to apply the write, or 0 for no limit
+     * @param storageTimeoutNanos how long the storage may take to apply the write, or 0 for no
+     *     limit
      */
     WriteAttempt(
             Coordinator coordinator,
             PutRequest request,
             QuorumSpec quorum,
             Target self,
-            long patienceNanos,
+            long storageTimeoutNanos,
             Listener listener) {
         this.coordinator = coordinator;
         this.shard = coordinator.shard();
         this.request = request;
         this.quorum = quorum;
         this.self = self;
-        this.patienceNanos = patienceNanos;
+        this.storageTimeoutNanos = storageTimeoutNanos;
         this.listener = listener;
         this.bucket = shard.rings().bucketProperties(request.key().bucket());
         this.deadline = shard.environment().nanos() + request.timeoutNanos();
@@ -414,7 +415,7 @@ final class WriteAttempt {
                         quorum,
                         isLastWriteWins(),
                         this::onOutcome)
-                .prepare(patienceNanos, () -> listener.onEnded(null));
+                .prepare(storageTimeoutNanos, () -> listener.onEnded(null));
     }
 
     void fail(Failure failure) {

@@ -50,7 +50,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
     private Stage stage = Stage.CHOOSING;
     private boolean mayFallBack;
     private boolean hasDeadline;
-    private long patienceNanos;
+    private long storageTimeoutNanos;
     private @Nullable Failure lastFailure;
 
     private enum Stage {
@@ -80,7 +80,8 @@ final class WriteDispatch extends Operation<WriteOutcome>
         }
         this.mayFallBack =
                 !isPrimary && WritePlan.mayCoordinateAsFallback(shard(), request, quorum);
-        this.patienceNanos = Math.min(peers.storageBypassDelayNanos(), maxPatienceNanos());
+        this.storageTimeoutNanos =
+                Math.min(peers.storageBypassDelayNanos(), maxStorageTimeoutNanos());
     }
 
     /** Takes the next step, unless an attempt is running. */
@@ -99,7 +100,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
             contact(next);
         } else if (next != null && !isAnyResponsive(probed)) {
             candidates.remove(next);
-            attemptLocally(Target.primary(next), nextPatienceNanos());
+            attemptLocally(Target.primary(next), nextStorageTimeoutNanos());
         }
     }
 
@@ -142,19 +143,19 @@ final class WriteDispatch extends Operation<WriteOutcome>
      * How long the next attempt waits for its storage, or 0 for no limit. The time doubles after
      * each late attempt, so that a write also completes if all disks are slow.
      */
-    private long nextPatienceNanos() {
+    private long nextStorageTimeoutNanos() {
         if (!quorum.isSloppy() && round.quorum().required() == round.quorum().n()) {
             return 0; // any other coordinator would wait for the same storage
         }
         for (NodeId other : candidates) {
-            if (shard().canSendTo(other) && patienceNanos <= maxPatienceNanos()) {
-                return patienceNanos;
+            if (shard().canSendTo(other) && storageTimeoutNanos <= maxStorageTimeoutNanos()) {
+                return storageTimeoutNanos;
             }
         }
         return 0;
     }
 
-    private long maxPatienceNanos() {
+    private long maxStorageTimeoutNanos() {
         return PeerMonitor.fallbackDelayNanos(request.timeoutNanos());
     }
 
@@ -240,7 +241,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
                 remainingMillis(),
                 request.trace() != null,
                 request.options(),
-                (int) (nextPatienceNanos() / 1_000_000));
+                (int) (nextStorageTimeoutNanos() / 1_000_000));
     }
 
     @Override
@@ -320,7 +321,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
         stage = Stage.CHOOSING;
         round.setState(Target.primary(node), reason);
         if (reason == ReplicaState.TIMEOUT) {
-            patienceNanos = Math.min(2 * patienceNanos, request.timeoutNanos());
+            storageTimeoutNanos = Math.min(2 * storageTimeoutNanos, request.timeoutNanos());
             moveToEnd(node);
         }
         // A full or overloaded primary still serves reads, so they would not ask the fallbacks.

@@ -26,7 +26,7 @@ final class WriteGroup extends Operation<Void> {
     private final GroupCriteria criteria;
     private final Round round;
     private final List<WriteOperation> members = new ArrayList<>();
-    private final long patienceNanos;
+    private final long storageTimeoutNanos;
     private int appliedCount;
     private int durableCount;
     private boolean isSent;
@@ -37,7 +37,7 @@ final class WriteGroup extends Operation<Void> {
         super(criteria.shard(), criteria.timeoutNanos(), _ -> {});
         this.criteria = criteria;
         this.round = first.newRound();
-        this.patienceNanos = first.patienceNanos();
+        this.storageTimeoutNanos = first.storageTimeoutNanos();
     }
 
     /** Adds a write to one of the groups, or to a new one, and returns that group. */
@@ -67,8 +67,8 @@ final class WriteGroup extends Operation<Void> {
         // A write that waits for the storage must not hold the others, and may need to be
         // withdrawn.
         schedule(
-                patienceNanos > 0
-                        ? patienceNanos
+                storageTimeoutNanos > 0
+                        ? storageTimeoutNanos
                         : PeerMonitor.fallbackDelayNanos(criteria.timeoutNanos()),
                 () -> {
                     if (!isSent) {

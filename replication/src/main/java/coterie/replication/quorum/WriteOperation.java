@@ -69,9 +69,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
 
     private boolean hasResponded;
     private boolean awaitsExpectedQuorums = true;
-    private long patienceNanos;
+    private long storageTimeoutNanos;
     private Runnable onWithdrawn = () -> {};
-    private Environment.@Nullable Timer patienceTimer;
+    private Environment.@Nullable Timer storageTimer;
     private boolean hasTimers;
     private @Nullable WriteGroup group;
 
@@ -110,12 +110,13 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     /**
      * Starts the timers, unless the write may still join a group.
      *
-     * @param patienceNanos if not 0, the write is withdrawn unless it has a dot after this time
+     * @param storageTimeoutNanos if not 0, the write is withdrawn unless it has a dot after this
+     *     time
      * @param onWithdrawn runs instead of the listener, once the storage has confirmed that it
      *     dropped the write
      */
-    WriteOperation prepare(long patienceNanos, Runnable onWithdrawn) {
-        this.patienceNanos = patienceNanos;
+    WriteOperation prepare(long storageTimeoutNanos, Runnable onWithdrawn) {
+        this.storageTimeoutNanos = storageTimeoutNanos;
         this.onWithdrawn = onWithdrawn;
         if (coordinator.openWriteGroups() == null || !self.isPrimary()) {
             startTimers();
@@ -128,11 +129,11 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             return;
         }
         hasTimers = true;
-        if (patienceNanos > 0 && payload == null) {
+        if (storageTimeoutNanos > 0 && payload == null) {
             long elapsedNanos = request.timeoutNanos() - remainingNanos();
-            patienceTimer =
+            storageTimer =
                     schedule(
-                            Math.max(0, patienceNanos - elapsedNanos),
+                            Math.max(0, storageTimeoutNanos - elapsedNanos),
                             () -> {
                                 onDropped = onWithdrawn;
                                 shard().engine().dropAbandonedUpdates(key());
@@ -186,8 +187,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         return plan.newRound(true);
     }
 
-    long patienceNanos() {
-        return patienceNanos;
+    long storageTimeoutNanos() {
+        return storageTimeoutNanos;
     }
 
     ReplicateGroup.KeyedRecord appliedRecord() {
@@ -301,8 +302,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         if (hasEnded()) {
             return;
         }
-        if (patienceTimer != null) {
-            patienceTimer.cancel();
+        if (storageTimer != null) {
+            storageTimer.cancel();
         }
         // A client never gets the context of a map update, which only serves to read its result.
         responseContext =

@@ -243,19 +243,19 @@ class WriteOperationGroupTest extends WriteScenario {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 100})
-    void memberThatWaitsForTheStorageDoesNotHoldTheOthers(int patience) {
-        patienceMillis = patience;
+    void memberThatWaitsForTheStorageDoesNotHoldTheOthers(int timeoutMillis) {
+        storageTimeoutMillis = timeoutMillis;
         fixture.holdEngineCalls("update");
         startTogether(strict(2), SMALL, SMALL);
         writes.getFirst().onApplied(new MapReplica(1).apply(storing(SMALL)));
-        fixture.advanceMillis((patience == 0 ? FALLBACK_MILLIS : patience) - 1);
+        fixture.advanceMillis((timeoutMillis == 0 ? FALLBACK_MILLIS : timeoutMillis) - 1);
         assertThat(lone.sent(WriteRequest.class)).isEmpty();
 
         fixture.advanceMillis(2);
 
         assertThat(recipientsOf(Replicate.class)).containsExactly(second, third);
         assertThat(writes.getFirst().isCallerWaiting()).isTrue();
-        assertThat(writes.getLast().isCallerWaiting()).isEqualTo(patience == 0);
+        assertThat(writes.getLast().isCallerWaiting()).isEqualTo(timeoutMillis == 0);
     }
 
     @Test

@@ -420,7 +420,7 @@ class WriteOperationTest extends WriteScenario {
 
     @Test
     void writeWithoutADotIsWithdrawnAfterItsStorageTimeout() {
-        patienceMillis = 100;
+        storageTimeoutMillis = 100;
         List<String> calls = recordEngineCalls();
         WriteOperation operation = startWithoutStorage(strict(2));
         fixture.advanceMillis(99);
@@ -439,7 +439,7 @@ class WriteOperationTest extends WriteScenario {
 
     @Test
     void writeWithADotOutlastsItsStorageTimeout() {
-        patienceMillis = 100;
+        storageTimeoutMillis = 100;
         WriteOperation operation = start(key, SMALL, strict(2));
 
         fixture.advanceMillis(200);

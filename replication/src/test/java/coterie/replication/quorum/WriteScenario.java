@@ -42,7 +42,7 @@ abstract class WriteScenario extends RequestScenario {
     Target self = Target.primary(N1);
     WriteOptions options = WriteOptions.DEFAULT;
     boolean isLastWriteWins;
-    long patienceMillis;
+    long storageTimeoutMillis;
     int withdrawals;
 
     WriteOperation prepare(Key written, KeyWrite action, QuorumSpec quorum) {
@@ -50,7 +50,7 @@ abstract class WriteScenario extends RequestScenario {
                 new PutRequest(written, action, null, null, options, TIMEOUT_NANOS, trace);
         return new WriteOperation(
                         coordinator, request, self, quorum, isLastWriteWins, outcomes::add)
-                .prepare(patienceMillis * VirtualTime.MILLI, () -> withdrawals++);
+                .prepare(storageTimeoutMillis * VirtualTime.MILLI, () -> withdrawals++);
     }
 
     Update storing(Value value) {
