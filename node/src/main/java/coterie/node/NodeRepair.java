@@ -84,23 +84,27 @@ public final class NodeRepair implements RepairService {
 
     @Override
     public void snapshot(Consumer<NodeSnapshot> listener) {
-        Shard first = shards.first();
-        first.post(
-                () -> changeDrain.report(uncopied -> first.post(() -> visit(uncopied, listener))));
+        shards.first().post(() -> takeSnapshot(listener));
     }
 
     /** Starts on the first shard's mailbox. */
-    private void visit(Map<String, Set<Integer>> uncopied, Consumer<NodeSnapshot> listener) {
+    private void takeSnapshot(Consumer<NodeSnapshot> listener) {
         ShardContext first = shards.first().context();
         Function<List<Lag>, LagReport> lagReport = lagReporter.beginReport();
         List<StorageStatistics> storage = new ArrayList<>();
         List<PeerRepairStatus> sessions = new ArrayList<>();
         List<Lag> lags = new ArrayList<>();
+        Map<String, Set<Integer>> uncopied = new TreeMap<>();
+        // A change is reported until it has ended, even if this node has done its part.
+        for (String bucket : first.rings().metadata().buckets().changing().keySet()) {
+            uncopied.put(bucket, new TreeSet<>());
+        }
         // A hint that is dropped becomes a pending repair, so the hints are read before those.
         shards.visitInTurn(
                 shard -> {
                     storage.add(shard.context().engine().statistics());
                     sessions.addAll(shard.ordinaryShard().antiEntropy().peerStatuses());
+                    shard.ordinaryShard().replicaCountRaiser().reportTo(uncopied);
                     shard.reportLag(lags::add);
                 },
                 () ->

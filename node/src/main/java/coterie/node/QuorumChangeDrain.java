@@ -10,10 +10,7 @@ import coterie.node.barrier.MemberBarrier;
 import coterie.node.barrier.MemberCheck;
 import coterie.replication.repair.ReplicaCountRaiser.Goal;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Consumer;
 
 /**
  * Tells the shards when no further write of a bucket's earlier settings can arrive: every member
@@ -95,16 +92,5 @@ final class QuorumChangeDrain {
     private void publish() {
         Map<String, Goal> copy = new TreeMap<>(drained);
         shards.postToAll(each -> each.ordinaryShard().replicaCountRaiser().onDrained(copy));
-    }
-
-    /** Reports each change until it has ended. The listener is called on a shard's mailbox. */
-    void report(Consumer<Map<String, Set<Integer>>> listener) {
-        Map<String, Set<Integer>> uncopied = new TreeMap<>();
-        for (String bucket : Goal.allIn(shard.rings().metadata()).keySet()) {
-            uncopied.put(bucket, new TreeSet<>());
-        }
-        shards.visitInTurn(
-                each -> each.ordinaryShard().replicaCountRaiser().reportTo(uncopied),
-                () -> listener.accept(uncopied));
     }
 }
