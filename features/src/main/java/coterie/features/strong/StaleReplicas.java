@@ -2,11 +2,11 @@ package coterie.features.strong;
 
 import coterie.cluster.environment.Backoff;
 import coterie.cluster.environment.RepeatingTask;
-import coterie.cluster.message.PeerReply;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.shard.PeerCall;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Lag;
+import coterie.features.strong.register.RegisterReply;
 import coterie.features.strong.register.RegisterRequest;
 import coterie.features.strong.replica.StrongPlacement;
 import coterie.ring.Key;
@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -212,30 +213,26 @@ final class StaleReplicas {
             sweeper.accept(partition);
             return;
         }
-        compare(
-                partition,
+        // Only a complete replica replies with the root of its tree.
+        call(
                 backlog,
                 peer,
-                Map.of(),
-                isReady -> {
-                    if (isReady) {
-                        sweeper.accept(partition);
-                    }
-                });
+                id -> new RegisterRequest.TreeNode(id, shard.epoch(), partition, 0, 0),
+                () -> sweeper.accept(partition));
     }
 
     /** A sweep finds only what others lack, so the peers must sweep for this node. */
     private void handOver(PartitionId partition, Backlog backlog, Key missedKey) {
         backlog.beingChecked.add(shard.self());
         Set<NodeId> remaining = new TreeSet<>(peers(partition));
+        var ballots = new TreeMap<>(Map.of(missedKey, Ballot.NONE));
         for (NodeId peer : peers(partition)) {
-            compare(
-                    partition,
+            call(
                     backlog,
                     peer,
-                    Map.of(missedKey, Ballot.NONE),
-                    isReady -> {
-                        if (isReady && remaining.remove(peer) && remaining.isEmpty()) {
+                    id -> new RegisterRequest.Compare(id, shard.epoch(), partition, ballots),
+                    () -> {
+                        if (remaining.remove(peer) && remaining.isEmpty()) {
                             backlog.confirm(shard.self());
                         }
                     });
@@ -249,27 +246,21 @@ final class StaleReplicas {
         }
     }
 
-    /** Reports whether the peer is ready. If so, it rejects an empty comparison as misdirected. */
-    private void compare(
-            PartitionId partition,
+    /** After a failure, a later poll repeats the call. */
+    private <R extends RegisterReply> void call(
             Backlog backlog,
             NodeId peer,
-            Map<Key, Ballot> ballots,
-            Consumer<Boolean> listener) {
+            LongFunction<RegisterRequest<R>> request,
+            Runnable onReply) {
         backlog.pendingCalls++;
-        Consumer<Boolean> onResult = listener.andThen(_ -> backlog.pendingCalls--);
         new PeerCall(shard, peer, Proposers.BACKGROUND_TIMEOUT_NANOS)
                 .send(
-                        id ->
-                                new RegisterRequest.Compare(
-                                        id, shard.epoch(), partition, new TreeMap<>(ballots)),
-                        _ -> onResult.accept(true),
-                        failure -> {
-                            PeerReply.Refused rejection = failure.rejection();
-                            onResult.accept(
-                                    rejection != null
-                                            && rejection.reason() == PeerReply.Reason.MISDIRECTED);
-                        });
+                        request,
+                        _ -> {
+                            backlog.pendingCalls--;
+                            onReply.run();
+                        },
+                        _ -> backlog.pendingCalls--);
     }
 
     void report(Consumer<Lag> lags) {
