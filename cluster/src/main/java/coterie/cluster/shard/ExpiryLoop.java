@@ -144,7 +144,7 @@ public final class ExpiryLoop {
         window.<ExpiryScan.Entry, ExpiryScan.Entry>scan(
                 after -> new ExpiryScan(isForStrongKeys, untilMillis, after, PAGE_ROWS),
                 () -> true,
-                (rows, onDone) -> free(rows, untilMillis, pages.add(onDone)),
+                (page, onDone) -> free(page.entries(), untilMillis, pages.add(onDone)),
                 pages::close);
     }
 

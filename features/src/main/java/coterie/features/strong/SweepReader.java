@@ -115,8 +115,8 @@ record SweepReader(
         window.scan(
                 scanAfter,
                 shouldContinue,
-                (entries, onDone) -> {
-                    for (RegisterRowScan.Entry entry : entries) {
+                (page, onDone) -> {
+                    for (RegisterRowScan.Entry entry : page.entries()) {
                         long _ =
                                 shard.budget()
                                         .spend(
@@ -124,7 +124,7 @@ record SweepReader(
                                                         + entry.row().sizeBytes());
                     }
                     TaskGroup tasks = new TaskGroup(pages.add(onDone));
-                    handler.handle(entries, tasks);
+                    handler.handle(page.entries(), tasks);
                     tasks.close();
                 },
                 onRead);

@@ -5,7 +5,7 @@ import coterie.cluster.environment.JobQueue;
 import coterie.cluster.environment.TaskGroup;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.shard.Operation;
-import coterie.cluster.shard.PartitionScanner;
+import coterie.cluster.shard.PageWindow;
 import coterie.cluster.shard.ShardContext;
 import coterie.replication.repair.RepairReply;
 import coterie.replication.repair.RepairRequest;
@@ -100,32 +100,31 @@ public final class CounterCompactor {
     private void foldPartition(PartitionId partition, Consumer<Boolean> onDone) {
         Epoch epoch = shard.epoch();
         LongSummaryStatistics leftCommits = new LongSummaryStatistics();
-        new PartitionScanner<FoldScan.Entry>(
-                        shard,
-                        after -> new FoldScan(partition, after, false),
-                        () -> epoch.equals(shard.epoch()))
-                .run(
-                        (page, next) -> {
-                            TaskGroup tasks = new TaskGroup(() -> next.accept(0));
-                            for (FoldScan.Entry map : page.entries()) {
-                                Runnable onEnded = tasks.add();
-                                Consumer<Boolean> onResult =
-                                        isFolded -> {
-                                            if (!isFolded) {
-                                                leftCommits.accept(map.commit());
-                                            }
-                                            onEnded.run();
-                                        };
-                                folds.add(new Fold(partition, epoch, map, onResult));
-                            }
-                            tasks.close();
-                        },
-                        () -> {
-                            if (epoch.equals(shard.epoch())) {
-                                recordBacklog(partition, leftCommits);
-                            }
-                            onDone.accept(true);
-                        });
+        PageWindow.<FoldScan.Entry, Key>scanAlone(
+                shard,
+                after -> new FoldScan(partition, after, false),
+                () -> epoch.equals(shard.epoch()),
+                (page, next) -> {
+                    TaskGroup tasks = new TaskGroup(() -> next.accept(0));
+                    for (FoldScan.Entry map : page.entries()) {
+                        Runnable onEnded = tasks.add();
+                        Consumer<Boolean> onResult =
+                                isFolded -> {
+                                    if (!isFolded) {
+                                        leftCommits.accept(map.commit());
+                                    }
+                                    onEnded.run();
+                                };
+                        folds.add(new Fold(partition, epoch, map, onResult));
+                    }
+                    tasks.close();
+                },
+                () -> {
+                    if (epoch.equals(shard.epoch())) {
+                        recordBacklog(partition, leftCommits);
+                    }
+                    onDone.accept(true);
+                });
     }
 
     /**

@@ -1,7 +1,7 @@
 package coterie.replication.replica;
 
 import coterie.cluster.environment.BackgroundBudget;
-import coterie.cluster.shard.PartitionScanner;
+import coterie.cluster.shard.PageWindow;
 import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.Losses;
 import coterie.ring.Key;
@@ -240,11 +240,12 @@ final class LostKeys {
         }
 
         void start() {
-            new PartitionScanner<Scan.Entry>(
-                            shard,
-                            after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
-                            () -> true)
-                    .run(this::onPage, this::finish);
+            PageWindow.scanAlone(
+                    shard,
+                    after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
+                    () -> true,
+                    this::onPage,
+                    this::finish);
         }
 
         private void onPage(Page<Scan.Entry, Key> page, LongConsumer next) {

@@ -2,7 +2,7 @@ package coterie.replication.transfer;
 
 import coterie.cluster.environment.BackgroundBudget;
 import coterie.cluster.environment.Backoff;
-import coterie.cluster.shard.PartitionScanner;
+import coterie.cluster.shard.PageWindow;
 import coterie.cluster.shard.ShardContext;
 import coterie.replication.replica.CorruptRecords;
 import coterie.ring.Epoch;
@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Hands over the surplus records of one partition: those whose N is too small to include this
@@ -43,7 +44,10 @@ final class Handover {
     private final boolean shouldDrop;
     private final Epoch epoch;
     private final int position;
-    private final PartitionScanner<Scan.Entry> pages;
+
+    /** The last key of the pages that are done, or null at the start of the partition. */
+    private @Nullable Key doneUpTo;
+
     private boolean needsRescan;
     private boolean hasUnverifiedRecords;
     private int failures;
@@ -62,11 +66,6 @@ final class Handover {
         this.shouldDrop = shouldDrop;
         this.epoch = shard.epoch();
         this.position = shard.placement().readReplicas(partition).position(shard.self());
-        this.pages =
-                new PartitionScanner<>(
-                        shard,
-                        after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
-                        this::isEpochCurrent);
     }
 
     PartitionId partition() {
@@ -89,7 +88,7 @@ final class Handover {
             listener.accept(false);
             return;
         }
-        if (pages.position() != null) {
+        if (doneUpTo != null) {
             scan(listener);
             return;
         }
@@ -113,8 +112,12 @@ final class Handover {
     }
 
     private void scan(Consumer<Boolean> listener) {
-        pages.run(
-                (page, next) -> handOver(page, next, listener),
+        PageWindow.<Scan.Entry, Key>scanAlone(
+                shard,
+                _ -> new Scan(partition, doneUpTo, PAGE_RECORDS, PAGE_BYTES),
+                this::isEpochCurrent,
+                (page, next) ->
+                        handOver(page, next.andThen(_ -> doneUpTo = page.resumeAfter()), listener),
                 () -> {
                     if (isEpochCurrent() && needsRescan) {
                         // Dropping is complete only when a full pass finds no surplus records.

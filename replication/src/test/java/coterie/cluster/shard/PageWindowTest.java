@@ -31,9 +31,9 @@ class PageWindowTest {
         window.<Scan.Entry, Key>scan(
                 after -> new Scan(partition, after, 1, Long.MAX_VALUE),
                 () -> shouldContinue,
-                (entries, onDone) -> {
+                (page, onDone) -> {
                     long _ = shard.budget().spend(bytesPerPage);
-                    entries.forEach(_ -> handled.add(number));
+                    page.entries().forEach(_ -> handled.add(number));
                     inFlight.add(onDone);
                 },
                 () -> read.add(number));
@@ -68,6 +68,33 @@ class PageWindowTest {
 
         fixture.advanceMillis(3_000);
         assertThat(handled).hasSize(2);
+    }
+
+    @Test
+    void scanAlonePausesOnlyAsItsHandlerSaysAndEndsAfterTheLastPause() {
+        PartitionId partition = PartitionId.of(0);
+        fixture.storeAll(fixture.n1(), fixture.keysOf(partition, PAGES));
+        long _ = shard.budget().spend(100 * BYTES_PER_SECOND);
+        List<Boolean> isLastPage = new ArrayList<>();
+        PageWindow.<Scan.Entry, Key>scanAlone(
+                shard,
+                after -> new Scan(partition, after, PAGES - 1, Long.MAX_VALUE),
+                () -> true,
+                (page, next) -> {
+                    isLastPage.add(page.resumeAfter() == null);
+                    next.accept(1_000_000_000L);
+                },
+                () -> read.add(0));
+
+        fixture.advanceMillis(500);
+        assertThat(isLastPage).containsExactly(false);
+
+        fixture.advanceMillis(1_000);
+        assertThat(isLastPage).containsExactly(false, true);
+        assertThat(read).isEmpty();
+
+        fixture.advanceMillis(1_000);
+        assertThat(read).containsExactly(0);
     }
 
     @Test
