@@ -113,6 +113,19 @@ class StrongLagTest {
                 .contains(new PeerReply.Refused(-1, request.epoch(), PeerReply.Reason.NOT_READY));
     }
 
+    /** Nodes of 0.10.0 take this rejection to mean that the replica is ready. */
+    @Test
+    void emptyComparisonIsRejectedAsMisdirected() {
+        var epoch = cluster.membership().epoch();
+        var request = new RegisterRequest.Compare(-1, epoch, PartitionId.of(0), new TreeMap<>());
+
+        cluster.node("n1").peerListener().onMessage(ScriptedCluster.id("n2"), request);
+        cluster.advanceMillis(1);
+
+        assertThat(cluster.sentBy("n1", PeerReply.Refused.class))
+                .contains(new PeerReply.Refused(-1, epoch, PeerReply.Reason.MISDIRECTED));
+    }
+
     @Test
     void repairsOfAFullReplicaBackOff() {
         cluster.disk("n3").fill(true);
