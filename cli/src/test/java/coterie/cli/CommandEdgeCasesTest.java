@@ -17,6 +17,7 @@ import coterie.cli.transfer.lines.ImportTarget;
 import coterie.config.SettingSources;
 import coterie.document.ChangeDocument;
 import coterie.document.PlanDocument;
+import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
 import java.io.ByteArrayInputStream;
@@ -98,13 +99,14 @@ class CommandEdgeCasesTest {
         proxy.createContext(
                 "/",
                 exchange -> {
+                    byte[] body = exchange.getRequestBody().readAllBytes();
                     ApiClient.ApiResponse response =
                             nodes.get(node.getAsInt())
                                     .request(
                                             exchange.getRequestMethod(),
                                             exchange.getRequestURI().toString(),
                                             Map.of(),
-                                            null);
+                                            body.length == 0 ? null : body);
                     exchange.getResponseHeaders().set("Connection", "close");
                     exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(response.status(), 0);
@@ -248,6 +250,41 @@ class CommandEdgeCasesTest {
                     .contains("1 refused", "incomplete");
         }
         assertThat(run("get", "good", "k").assertSuccess()).isEqualTo("1");
+    }
+
+    /** All new clusters with the same members have the same id at first. */
+    @Test
+    void importAllDoesNotMistakeANewClusterForTheSource() throws IOException {
+        Path dump = Files.createDirectory(directory.resolve("early"));
+        String id = nodes.getFirst().clusterId();
+        String bootstrapId =
+                ClusterId.of(cluster.localCluster().nodes(), nodes.getFirst().status().partitions())
+                        .value();
+        Files.createFile(dump.resolve("1-empty.jsonl"));
+        Files.writeString(dump.resolve("2-bad.jsonl"), "{}\n");
+        ExportIndex.begin(
+                        bootstrapId,
+                        Map.of(),
+                        List.of(
+                                new ExportIndex.BucketPart("empty", false),
+                                new ExportIndex.BucketPart("bad", false)))
+                .save(dump, 2, null, 0);
+        long floor = nodes.getFirst().getJson("/v1/cluster/fencing-floor").path("floor").asLong();
+        AtomicInteger earlyResponses = new AtomicInteger(10);
+        String newCluster =
+                proxy(
+                        () -> 0,
+                        body ->
+                                body.contains(id) && earlyResponses.getAndDecrement() > 0
+                                        ? body.replace(id, bootstrapId)
+                                        : body);
+
+        CliResult result = CliResult.run("import-all", dump.toString(), "--url=" + newCluster);
+
+        assertThat(assertFailure(result)).contains("[2/2] bad");
+        assertThat(nodes.getFirst().getJson("/v1/cluster/fencing-floor").path("floor").asLong())
+                .isGreaterThan(floor);
+        assertThat(dump.resolve("imported-into-" + id)).exists();
     }
 
     @Test

@@ -1,10 +1,10 @@
 package coterie.cli.admin;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.Polling;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
@@ -40,12 +40,12 @@ public final class FencingFloorCommand implements Subcommand {
     public Integer call() {
         ApiClient api = client.client();
         MemberClients members = client.memberClients(api);
-        long floor = ClusterSetup.fencingFloorOf(api);
+        long floor = TargetCluster.fencingFloorOf(api);
         if (raises) {
             floor = FencingFloor.after(floor, System.currentTimeMillis());
             api.request(
                             "POST",
-                            ClusterSetup.FLOOR_PATH,
+                            TargetCluster.FLOOR_PATH,
                             Map.of(),
                             Json.bytes(Map.of("floor", floor)))
                     .requireSuccess();
@@ -63,7 +63,7 @@ public final class FencingFloorCommand implements Subcommand {
         if (member.reachable()) {
             ApiClient node =
                     members.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
-            if (Polling.until(Polling.LIMIT, () -> ClusterSetup.fencingFloorOf(node) >= floor)) {
+            if (Polling.until(Polling.LIMIT, () -> TargetCluster.fencingFloorOf(node) >= floor)) {
                 return;
             }
         }

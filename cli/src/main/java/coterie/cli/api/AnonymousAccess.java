@@ -9,9 +9,11 @@ import tools.jackson.databind.JsonNode;
 /** What a cluster allows without an access token. */
 public record AnonymousAccess(List<String> roles) {
 
-    /** The usual way to protect an open cluster, as the end of a sentence. */
-    public static final String CREATE_TOKEN =
-            "'coterie token create NAME --role admin', and run the command with that token.";
+    private static final String CREATE_TOKEN =
+            " 'coterie token create NAME --role admin', and run the command with that token.";
+
+    /** A bucket or table, by its names in the old and the new cluster. */
+    public record Copy(String source, String target, String title) {}
 
     /** Asks a cluster. It shows the roles only to an admin, and to the anonymous caller. */
     public static AnonymousAccess of(ApiClient api) {
@@ -25,29 +27,40 @@ public record AnonymousAccess(List<String> roles) {
                                 .toList());
     }
 
-    /** Whether the name of a bucket or table is readable. */
-    public boolean reads(String name) {
+    private boolean reads(String name) {
         return roles.stream().anyMatch(role -> Grant.parse(role).allows(Grant.Role.READ, name));
     }
 
     /**
-     * Explains why data is not copied into a cluster.
+     * Fails if anybody could read a copy in the new cluster, and this access did not allow that.
      *
-     * @param opened the titles of the protected buckets and tables that anybody could read there
-     * @param remedy how to protect that cluster if it has no tokens yet
+     * @param problem the code and the outcome, which begin the message
+     * @param remedy precedes the command that creates the new cluster's first token
      */
-    public static String describe(List<String> opened, ApiClient target, String remedy) {
-        return """
-        the old cluster protected the %s%s, which anybody could read here without an access token.
-        To protect it, %s
-        To copy the data unprotected, as for a drill, use --allow-open.\
-        """
-                .formatted(
-                        opened.getFirst(),
-                        opened.size() == 1 ? "" : " and " + (opened.size() - 1) + " more",
-                        holders(target).isEmpty()
-                                ? remedy
-                                : "revoke 'anonymous', or create it again with fewer roles.");
+    public void requireProtection(ApiClient api, List<Copy> copies, String problem, String remedy) {
+        AnonymousAccess now = of(api);
+        List<String> opened =
+                copies.stream()
+                        .filter(copy -> !reads(copy.source()) && now.reads(copy.target()))
+                        .map(Copy::title)
+                        .distinct()
+                        .toList();
+        if (opened.isEmpty()) {
+            return;
+        }
+        throw new ProblemException(
+                """
+                %s, because the old cluster protected the %s%s, which anybody could read here without an access token.
+                To protect it, %s
+                To copy the data unprotected, as for a drill, use --allow-open.\
+                """
+                        .formatted(
+                                problem,
+                                opened.getFirst(),
+                                opened.size() == 1 ? "" : " and " + (opened.size() - 1) + " more",
+                                holders(api).isEmpty()
+                                        ? remedy + CREATE_TOKEN
+                                        : "revoke 'anonymous', or create it again with fewer roles."));
     }
 
     /** Empty unless the caller is an admin. */

@@ -4,6 +4,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.ResponseJson;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.backup.store.BackupManifest;
 import coterie.cli.backup.store.BackupManifest.StoredFile;
 import coterie.cli.migration.OlderBuckets;
@@ -26,6 +27,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -49,11 +51,11 @@ final class BucketRestore implements RestoreTarget {
                             line.siblings().stream().anyMatch(ExportLine.ImportValue::expires))
                     .thenComparing(ImportedLine::key, Arrays::compareUnsigned);
 
-    private final TargetCluster cluster;
     private final ApiClient api;
     private final RestoreSelection.Entry entry;
     private final SavedProgress saved;
     private final boolean addsOnlyMissing;
+    private final String quorum;
     private JsonNode properties;
 
     BucketRestore(
@@ -61,13 +63,13 @@ final class BucketRestore implements RestoreTarget {
             BackupManifest manifest,
             RestoreSelection.Entry entry,
             SavedProgress saved,
-            boolean addsOnlyMissing) {
-        this.cluster = cluster;
+            ClusterRestore.Options options) {
         this.api = cluster.api();
         this.entry = entry;
         this.properties = propertiesOf(manifest, entry.source());
         this.saved = saved;
-        this.addsOnlyMissing = addsOnlyMissing;
+        this.addsOnlyMissing = options.addsOnlyMissing();
+        this.quorum = options.allowsMissingMembers() ? "quorum" : "all";
     }
 
     /** Returns the bucket's properties in the form in which a node returns them. */
@@ -153,8 +155,21 @@ final class BucketRestore implements RestoreTarget {
         }
     }
 
+    /**
+     * Overrides the bucket's quorums, so that no restored value exists only as a hint, and a read
+     * with any R finds it.
+     */
+    private Map<String, String> headers(KeySpacePath space) {
+        Map<String, String> headers = new HashMap<>(TargetCluster.TIMEOUT);
+        if (space == KeySpacePath.ORDINARY) {
+            headers.putAll(
+                    Map.of("Coterie-Quorum", "strict", "Coterie-R", quorum, "Coterie-W", quorum));
+        }
+        return headers;
+    }
+
     private ApiClient.ApiResponse get(KeySpacePath space, String target) {
-        return api.request("GET", target, cluster.headers(space), null).requireSuccessOrNotFound();
+        return api.request("GET", target, headers(space), null).requireSuccessOrNotFound();
     }
 
     @Override
@@ -181,7 +196,7 @@ final class BucketRestore implements RestoreTarget {
     @Override
     public void prepare() {
         if (!hasProperties(api)) {
-            new PropertyRequests(api, cluster.timeoutHeaders()).replace(entry.target(), properties);
+            new PropertyRequests(api, TargetCluster.TIMEOUT).replace(entry.target(), properties);
         }
     }
 
@@ -204,7 +219,7 @@ final class BucketRestore implements RestoreTarget {
             saved.put(STARTED, "");
         }
         KeySpacePath space = spaceOf(file);
-        Map<String, String> headers = cluster.headers(space);
+        Map<String, String> headers = headers(space);
         Outcomes outcomes = new Outcomes(space);
         BucketImport lines =
                 new BucketImport(

@@ -3,12 +3,14 @@ package coterie.cli.backup;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
 import coterie.cli.api.Retries;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.backup.store.BackupManifest;
 import coterie.cli.backup.store.BackupManifest.StoredFile;
 import coterie.cli.backup.store.BackupStore;
 import coterie.cli.backup.store.VerifyingStream;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.environment.Backoff;
+import coterie.document.ClusterDocument.Member;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -44,7 +46,11 @@ final class ClusterRestore {
      * @param addsOnlyMissing whether the targets may have data, which is kept
      * @param allowsOpen whether protected data may become readable without an access token
      */
-    record Options(boolean addsOnlyMissing, boolean restoresTokens, boolean allowsOpen) {}
+    record Options(
+            boolean addsOnlyMissing,
+            boolean restoresTokens,
+            boolean allowsOpen,
+            boolean allowsMissingMembers) {}
 
     ClusterRestore(
             BackupStore store,
@@ -62,13 +68,14 @@ final class ClusterRestore {
      */
     void run(TargetCluster cluster, Path work, Options options)
             throws IOException, InterruptedException {
+        requireMembers(cluster, options.allowsMissingMembers());
         SafeguardRestore safeguards = new SafeguardRestore(cluster, manifest);
         if (!options.allowsOpen() && !options.restoresTokens()) {
             safeguards.requireProtection(selection, "nothing was changed");
         }
         try (RestoreDirectory directory =
                 new RestoreDirectory(work, manifest.id(), cluster.id(), selection)) {
-            plan(cluster, directory, options.addsOnlyMissing());
+            plan(cluster, directory, options);
             List<StoredFile> files = pending.values().stream().flatMap(List::stream).toList();
             int finished = selection.files().size() - files.size();
             if (finished > 0) {
@@ -91,6 +98,26 @@ final class ClusterRestore {
         }
     }
 
+    private static void requireMembers(TargetCluster cluster, boolean allowsMissing) {
+        List<String> missing =
+                cluster.membersWithPartitions().stream()
+                        .filter(member -> !member.reachable())
+                        .map(Member::id)
+                        .toList();
+        if (!missing.isEmpty() && !allowsMissing) {
+            throw new ProblemException(
+                    "not-restored: these members are unreachable: "
+                            + String.join(", ", missing)
+                            + "; start them, or use --allow-missing");
+        }
+        if (!missing.isEmpty()) {
+            System.err.println(
+                    "coterie: warning: reads of less than a majority can miss restored keys until"
+                            + " anti-entropy has repaired these members: "
+                            + String.join(", ", missing));
+        }
+    }
+
     private void printSummary() {
         LeftOut keys = leftOut(false);
         LeftOut items = leftOut(true);
@@ -110,15 +137,15 @@ final class ClusterRestore {
                 .reduce(LeftOut.NONE, LeftOut::plus);
     }
 
-    private void plan(TargetCluster cluster, RestoreDirectory directory, boolean addsOnlyMissing)
+    private void plan(TargetCluster cluster, RestoreDirectory directory, Options options)
             throws IOException {
         List<String> obstacles = new ArrayList<>();
         for (RestoreSelection.Entry entry : selection.entries()) {
             SavedProgress saved = new SavedProgress(directory.path(), "target-" + pending.size());
             RestoreTarget target =
                     entry.isTable()
-                            ? new TableRestore(cluster, manifest, entry, saved, addsOnlyMissing)
-                            : new BucketRestore(cluster, manifest, entry, saved, addsOnlyMissing);
+                            ? new TableRestore(cluster, manifest, entry, saved, options)
+                            : new BucketRestore(cluster, manifest, entry, saved, options);
             pending.put(target, entry.files());
             try {
                 target.findObstacles()
@@ -154,9 +181,9 @@ final class ClusterRestore {
         }
         if (!withOwnN.isEmpty()) {
             // A member that still had the default n would write to the wrong number of replicas.
-            cluster.setup().awaitOnEachMember(withOwnN.getLast()::hasProperties);
+            cluster.awaitOnEachMember(withOwnN.getLast()::hasProperties);
         }
-        int members = cluster.members().size();
+        int members = cluster.membersWithPartitions().size();
         long capped =
                 pending.keySet().stream()
                         .filter(target ->

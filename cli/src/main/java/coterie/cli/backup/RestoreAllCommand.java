@@ -3,6 +3,7 @@ package coterie.cli.backup;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Retries;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.backup.store.BackupManifest;
 import coterie.cli.backup.store.BackupStore;
 import coterie.cli.command.StandardStream;
@@ -126,10 +127,13 @@ public final class RestoreAllCommand implements Subcommand {
             ApiClient api = client.client();
             new ClusterRestore(store, manifest, selection, Retries.BACKOFF)
                     .run(
-                            TargetCluster.connect(client.memberClients(api), allowsMissingMembers),
+                            TargetCluster.connect(client.memberClients(api)),
                             work == null ? RestoreDirectory.defaultParent(System.getenv()) : work,
                             new ClusterRestore.Options(
-                                    addsOnlyMissing, restoresTokens, allowsOpen));
+                                    addsOnlyMissing,
+                                    restoresTokens,
+                                    allowsOpen,
+                                    allowsMissingMembers));
             requireNoGaps(manifest, "the restore has finished");
             return 0;
         }

@@ -1,7 +1,9 @@
 package coterie.cli.backup;
 
 import coterie.cli.api.AnonymousAccess;
+import coterie.cli.api.AnonymousAccess.Copy;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.backup.store.BackupManifest;
 import coterie.cluster.metadata.Credential;
 import java.time.Instant;
@@ -26,10 +28,9 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
             } else if (!options.allowsOpen()) {
                 requireProtection(selection, "only access tokens were restored");
             }
-            cluster.setup()
-                    .raiseFencingFloor(
-                            manifest.safeguards().fencingFloor(),
-                            Instant.parse(manifest.takenAt()).toEpochMilli());
+            cluster.raiseFencingFloor(
+                    manifest.safeguards().fencingFloor(),
+                    Instant.parse(manifest.takenAt()).toEpochMilli());
         }
     }
 
@@ -45,27 +46,15 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
                                 .filter(token -> token.name().equals(Credential.ANONYMOUS))
                                 .flatMap(token -> token.roles().stream())
                                 .toList());
-        AnonymousAccess now = AnonymousAccess.of(cluster.api());
-        List<String> opened =
+        before.requireProtection(
+                cluster.api(),
                 selection.entries().stream()
-                        .filter(entry -> !before.reads(entry.source()) && now.reads(entry.target()))
-                        .map(RestoreSelection.Entry::title)
-                        .toList();
-        if (opened.isEmpty()) {
-            return;
-        }
-        String remedy =
+                        .map(entry -> new Copy(entry.source(), entry.target(), entry.title()))
+                        .toList(),
+                "not-restored: " + outcome,
                 tokens().isEmpty()
-                        ? "run "
-                        : "add --tokens and use an admin token of the backup. Or run ";
-        throw new ProblemException(
-                "not-restored: %s, because %s"
-                        .formatted(
-                                outcome,
-                                AnonymousAccess.describe(
-                                        opened,
-                                        cluster.api(),
-                                        remedy + AnonymousAccess.CREATE_TOKEN)));
+                        ? "run"
+                        : "add --tokens and use an admin token of the backup. Or run");
     }
 
     private void restoreTokens() {
@@ -74,7 +63,7 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
                     "not-restored: the backup has no access tokens; create them with 'token create',"
                             + " and leave out --tokens");
         }
-        JsonNode kept = cluster.setup().post("/v1/tokens", Map.of("tokens", tokens())).path("kept");
+        JsonNode kept = cluster.post("/v1/tokens", Map.of("tokens", tokens())).path("kept");
         if (kept.isEmpty()) {
             System.err.println(
                     "restored "

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.backup.store.BackupManifest;
 import coterie.cli.backup.store.BackupManifest.StoredFile;
 import coterie.cli.transfer.TableDefinition;
@@ -57,7 +58,7 @@ final class TableRestore implements RestoreTarget {
             BackupManifest manifest,
             RestoreSelection.Entry entry,
             SavedProgress saved,
-            boolean addsOnlyMissing) {
+            ClusterRestore.Options options) {
         this.client = new DynamoClient(cluster.api());
         this.entry = entry;
         this.definition = Objects.requireNonNull(manifest.tables().get(entry.source()));
@@ -67,7 +68,7 @@ final class TableRestore implements RestoreTarget {
         this.tagValue =
                 UUID.nameUUIDFromBytes((manifest.id() + " " + entry.source()).getBytes(UTF_8))
                         .toString();
-        this.addsOnlyMissing = addsOnlyMissing;
+        this.addsOnlyMissing = options.addsOnlyMissing();
     }
 
     @Override

@@ -2,11 +2,11 @@ package coterie.cli.transfer;
 
 import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Regions;
 import coterie.cli.api.RequestException;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.transfer.ExportIndex.BucketPart;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.document.BucketsDocument;
@@ -86,7 +86,7 @@ final class ClusterBuckets {
                 api.clusterId(),
                 properties,
                 tables,
-                ClusterSetup.fencingFloorOf(api),
+                TargetCluster.fencingFloorOf(api),
                 !api.getJson("/v1/cluster/upgrade").has("becomingStrict"),
                 AnonymousAccess.of(api),
                 parts);

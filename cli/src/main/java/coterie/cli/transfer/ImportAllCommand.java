@@ -1,10 +1,11 @@
 package coterie.cli.transfer;
 
 import coterie.cli.api.AnonymousAccess;
+import coterie.cli.api.AnonymousAccess.Copy;
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Retries;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
 import coterie.cli.migration.OlderBuckets;
@@ -75,19 +76,18 @@ public final class ImportAllCommand implements Subcommand {
                         .requireImportable();
             }
         }
-        boolean isOtherCluster = !export.cluster().equals(api.clusterId());
+        TargetCluster cluster = TargetCluster.connect(client.memberClients(api));
+        boolean isOtherCluster = !export.cluster().equals(cluster.id());
         if (isOtherCluster && !allowsOpen) {
             requireProtection(api, export);
         }
         setProperties(api, export);
         if (isOtherCluster) {
-            new ClusterSetup(client.memberClients(api), api.status().members())
-                    .raiseFencingFloor(
-                            export.fencingFloor(),
-                            Files.getLastModifiedTime(directory.resolve(ExportIndex.FILE_NAME))
-                                    .toMillis());
+            cluster.raiseFencingFloor(
+                    export.fencingFloor(),
+                    Files.getLastModifiedTime(directory.resolve(ExportIndex.FILE_NAME)).toMillis());
         }
-        String name = "imported-into-" + KeyParameters.percentEncode(api.clusterId());
+        String name = "imported-into-" + KeyParameters.percentEncode(cluster.id());
         DurableFile progress = new DurableFile(directory, name);
         int finishedParts =
                 progress.read() instanceof DurableFile.Intact saved
@@ -139,26 +139,18 @@ public final class ImportAllCommand implements Subcommand {
                 "not-imported: " + directory + " does not contain a finished export; " + reason);
     }
 
-    /** Fails if anybody could read data that needed an access token in the export's cluster. */
     private static void requireProtection(ApiClient api, ExportIndex export) {
         List<String> roles = export.anonymousRoles();
-        if (roles == null) {
-            return;
+        if (roles != null) {
+            List<Copy> copies = export.parts().stream().map(ImportAllCommand::copyOf).toList();
+            new AnonymousAccess(roles)
+                    .requireProtection(api, copies, "not-imported: nothing was changed", "run");
         }
-        AnonymousAccess before = new AnonymousAccess(roles);
-        AnonymousAccess now = AnonymousAccess.of(api);
-        List<String> opened =
-                export.parts().stream()
-                        .filter(part -> !before.reads(part.bucket()) && now.reads(part.bucket()))
-                        .map(part -> (part.table() ? "table '" : "bucket '") + part.bucket() + "'")
-                        .distinct()
-                        .toList();
-        if (!opened.isEmpty()) {
-            throw new ProblemException(
-                    "not-imported: nothing was changed, because "
-                            + AnonymousAccess.describe(
-                                    opened, api, "run " + AnonymousAccess.CREATE_TOKEN));
-        }
+    }
+
+    private static Copy copyOf(ExportIndex.BucketPart part) {
+        String name = part.bucket();
+        return new Copy(name, name, (part.table() ? "table '" : "bucket '") + name + "'");
     }
 
     private void setProperties(ApiClient api, ExportIndex export) {

@@ -19,6 +19,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.Retries;
+import coterie.cli.api.TargetCluster;
 import coterie.cli.backup.store.BackupManifest;
 import coterie.cli.backup.store.BackupStore;
 import coterie.cli.testkit.CliResult;
@@ -579,8 +580,7 @@ class RestoreAllTest {
                                         request.startsWith("PUT")
                                                 && failuresLeft.getAndDecrement() > 0)) {
             ApiClient node = new ApiClient(proxy.url());
-            TargetCluster target =
-                    TargetCluster.connect(new MemberClients(node, List.of(node)), false);
+            TargetCluster target = TargetCluster.connect(new MemberClients(node, List.of(node)));
             BackupManifest manifest = backup.manifest();
             RestoreSelection all = RestoreSelection.of(manifest, List.of(), List.of(), null);
             Backoff none = new Backoff(1, 1);
@@ -590,10 +590,10 @@ class RestoreAllTest {
                                     .run(
                                             target,
                                             work,
-                                            new ClusterRestore.Options(false, false, false)))
+                                            new ClusterRestore.Options(false, false, false, false)))
                     .hasMessageContainingAll("http-503", "bucket 'retried'", "again to resume");
             new ClusterRestore(store, manifest, all, none)
-                    .run(target, work, new ClusterRestore.Options(false, false, false));
+                    .run(target, work, new ClusterRestore.Options(false, false, false, false));
         }
         assertThat(failuresLeft.get()).isEqualTo(-1);
         assertThat(contents("retried", "--strong")).isEqualTo(parse(keys(0, 1)));

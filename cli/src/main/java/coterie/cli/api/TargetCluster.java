@@ -1,18 +1,47 @@
 package coterie.cli.api;
 
+import coterie.document.ClusterDocument;
 import coterie.document.ClusterDocument.Member;
 import coterie.features.strong.lock.FencingFloor;
 import coterie.http.protocol.Json;
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
 
-/** Changes the metadata of a cluster that is about to receive another cluster's data. */
-public record ClusterSetup(MemberClients clients, List<Member> members) {
+/** The cluster that receives a backup or an export. */
+public record TargetCluster(MemberClients clients, String id, List<Member> members) {
     public static final String FLOOR_PATH = "/v1/cluster/fencing-floor";
-    private static final Map<String, String> HEADERS = Map.of(ApiClient.TIMEOUT_HEADER, "30000");
+
+    /** A restore saturates the cluster, and would rather wait than fail. */
+    public static final Map<String, String> TIMEOUT = Map.of(ApiClient.TIMEOUT_HEADER, "30000");
+
+    /** Waits for a new cluster's own id, because others may have had its bootstrap id too. */
+    public static TargetCluster connect(MemberClients clients) {
+        ClusterDocument status =
+                Polling.until(
+                        Polling.LIMIT,
+                        clients.anyNode()::status,
+                        current -> !hasBootstrapId(current));
+        return new TargetCluster(clients, status.cluster(), status.members());
+    }
+
+    private static boolean hasBootstrapId(ClusterDocument status) {
+        List<NodeId> ids =
+                status.members().stream().map(member -> new NodeId(member.id())).toList();
+        return ClusterId.of(ids, status.partitions()).value().equals(status.cluster());
+    }
+
+    public ApiClient api() {
+        return clients.anyNode();
+    }
+
+    public List<Member> membersWithPartitions() {
+        return members.stream().filter(member -> member.partitions() > 0).toList();
+    }
 
     public static long fencingFloorOf(ApiClient node) {
         return node.getJson(FLOOR_PATH).path("floor").asLong();
@@ -42,7 +71,7 @@ public record ClusterSetup(MemberClients clients, List<Member> members) {
     public JsonNode post(String path, Object body) {
         return Polling.until(
                         Polling.LIMIT,
-                        () -> clients.anyNode().request("POST", path, HEADERS, Json.bytes(body)),
+                        () -> api().request("POST", path, TIMEOUT, Json.bytes(body)),
                         response -> !response.isProblem("not-ready"))
                 .json();
     }
