@@ -6,21 +6,16 @@ import coterie.cli.backup.store.BackupManifest.Kind;
 import coterie.cli.backup.store.BackupManifest.StoredFile;
 import coterie.cli.backup.store.BackupStore;
 import coterie.cli.backup.store.VerifyingStream;
-import coterie.cli.records.ExportLine;
+import coterie.cli.transfer.BackupLines;
+import coterie.cli.transfer.ExportIndex.BucketPart;
 import coterie.cli.transfer.TableDefinition;
 import coterie.dynamodb.table.Table;
-import coterie.dynamodb.value.DynamoJson;
-import coterie.dynamodb.value.Item;
 import coterie.http.ExportDocuments;
-import coterie.http.keys.body.ObjectDocument;
 import coterie.ring.ClusterId;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.server.backup.BackupDefect;
 import coterie.server.backup.BackupFile;
 import coterie.server.backup.BackupReader;
-import coterie.storage.version.Content;
-import coterie.storage.version.Siblings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +26,7 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /** Merges the backups of a cluster's nodes into one logical copy, and stores it. */
-final class BackupWriter implements BackupReader.ItemVisitor {
+final class BackupWriter implements BackupLines {
 
     private static final int MAX_PRINTED_NAMES = 3;
 
@@ -142,23 +137,9 @@ final class BackupWriter implements BackupReader.ItemVisitor {
     }
 
     @Override
-    public void onOrdinaryKey(Key key, Siblings siblings) throws IOException {
-        byte[] document = ExportDocuments.objectDocument(key, siblings);
-        upload.add(Kind.ORDINARY, key.bucket(), ExportLine.fromDocument(document));
-    }
-
-    @Override
-    public void onStrongKey(Key key, String version, Content content) throws IOException {
-        byte[] document = ObjectDocument.toJson(key, version, content);
-        upload.add(Kind.STRONG, key.bucket(), ExportLine.fromDocument(document));
-    }
-
-    @Override
-    public void onItem(Table table, Item item) throws IOException {
-        upload.add(
-                Kind.TABLE,
-                table.name(),
-                DynamoJson.bytes(DynamoJson.object().putPOJO("Item", item)));
+    public void onLine(BucketPart part, byte[] line) throws IOException {
+        Kind kind = part.table() ? Kind.TABLE : part.strong() ? Kind.STRONG : Kind.ORDINARY;
+        upload.add(kind, part.bucket(), line);
     }
 
     @Override

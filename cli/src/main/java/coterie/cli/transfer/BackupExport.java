@@ -4,23 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import coterie.cli.api.AnonymousAccess;
-import coterie.cli.records.ExportLine;
 import coterie.cli.records.LineBuffer;
 import coterie.cli.transfer.ExportIndex.BucketPart;
 import coterie.cluster.metadata.Credential;
 import coterie.cluster.metadata.Grant;
-import coterie.dynamodb.table.Table;
-import coterie.dynamodb.value.DynamoJson;
-import coterie.dynamodb.value.Item;
 import coterie.http.ExportDocuments;
-import coterie.http.keys.body.ObjectDocument;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.server.backup.BackupDefect;
 import coterie.server.backup.BackupReader;
 import coterie.storage.lmdb.file.OwnerOnly;
-import coterie.storage.version.Content;
-import coterie.storage.version.Siblings;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -32,7 +24,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the directory of {@code export-all} from backups. A second run starts over. */
-final class BackupExport implements BackupReader.ItemVisitor {
+final class BackupExport implements BackupLines {
 
     /**
      * Replaces the cluster's id in the index, so that an export from a live cluster cannot resume
@@ -99,20 +91,9 @@ final class BackupExport implements BackupReader.ItemVisitor {
     }
 
     @Override
-    public void onOrdinaryKey(Key key, Siblings siblings) throws IOException {
-        add(new BucketPart(key.bucket(), false), ExportDocuments.objectDocument(key, siblings));
-    }
-
-    @Override
-    public void onStrongKey(Key key, String version, Content content) throws IOException {
-        add(new BucketPart(key.bucket(), true), ObjectDocument.toJson(key, version, content));
-    }
-
-    @Override
-    public void onItem(Table table, Item item) throws IOException {
-        lines.add(
-                fileOf(BucketPart.ofTable(table.name())),
-                DynamoJson.bytes(DynamoJson.object().putPOJO("Item", item)));
+    public void onLine(BucketPart part, byte[] line) throws IOException {
+        lines.add(fileOf(part), line);
+        keyCount += part.table() ? 0 : 1;
     }
 
     @Override
@@ -124,11 +105,6 @@ final class BackupExport implements BackupReader.ItemVisitor {
                     case TOO_FEW_REPLICAS -> Omissions.Kind.UNCONFIRMED_KEY;
                 },
                 key);
-    }
-
-    private void add(BucketPart part, byte[] document) throws IOException {
-        lines.add(fileOf(part), ExportLine.fromDocument(document));
-        keyCount++;
     }
 
     private Path fileOf(BucketPart part) throws IOException {
