@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** After any merge, a counter is the sum of the increments that no removal has seen. */
@@ -35,9 +36,20 @@ class CounterRemovalModelTest {
     private static final Content PLAIN = new Content("text/plain", new byte[] {1});
 
     @Test
+    void theFirstSchedulesKeepTheSum() {
+        check(SCHEDULES / 20);
+    }
+
+    @Test
+    @Tag("ci")
+    @Tag("properties")
     void aCounterIsTheSumOfTheIncrementsThatNoRemovalHasSeen() {
+        check(SCHEDULES);
+    }
+
+    private static void check(int schedules) {
         Property.forAll(
-                SCHEDULES,
+                schedules,
                 random -> random.nextLong(),
                 seed -> new Model(new SplittableRandom(seed)).run());
     }

@@ -26,6 +26,7 @@ import coterie.storage.version.Content;
 import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Siblings;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -33,19 +34,30 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A resend cancels its earlier attempts and nothing else, in any order of merges. */
 class ResendLawsTest {
 
-    private static void run(Fault fault) {
-        Property.forAll(8_000, Gen.longs(), seed -> new ResendHistory(seed, fault).run());
+    private static final int HISTORIES = 8_000;
+
+    private static void run(int histories, Fault fault) {
+        Property.forAll(histories, Gen.longs(), seed -> new ResendHistory(seed, fault).run());
     }
 
     @Test
+    void theFirstHistoriesKeepTheLaws() {
+        run(HISTORIES / 20, Fault.NONE);
+    }
+
+    @Test
+    @Tag("ci")
+    @Tag("properties")
     void resendCancelsOnlyItsEarlierAttempts() {
-        run(Fault.NONE);
+        run(HISTORIES, Fault.NONE);
     }
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Tag("ci")
+    @Tag("properties")
     void plantedFaultIsDetected(Fault fault) {
-        assertThatThrownBy(() -> run(fault)).isInstanceOf(AssertionError.class);
+        assertThatThrownBy(() -> run(HISTORIES, fault)).isInstanceOf(AssertionError.class);
     }
 
     /** On each replica, a late first attempt drops the other write's expired resend. */

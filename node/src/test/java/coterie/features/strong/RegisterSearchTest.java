@@ -25,6 +25,7 @@ import coterie.storage.binary.Output;
 import coterie.storage.scan.ShardTable;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -126,6 +127,7 @@ class RegisterSearchTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"b", "~items@"})
+    @Tag("ci")
     void restartSendsTheSameBytesWithTenTimesTheKeys(String name) {
         bucket = name;
         load(0, 500);
@@ -178,6 +180,7 @@ class RegisterSearchTest {
     }
 
     @Test
+    @Tag("ci")
     void keysThatChangedWhileAPeerWasDownAreComparedWithoutTheirNeighbours() {
         bucket = "~items@";
         load(0, 3_000);
@@ -196,6 +199,7 @@ class RegisterSearchTest {
     }
 
     @Test
+    @Tag("ci")
     void missedVoteInACollectionIsFoundByComparingOnlySomeSegments() {
         bucket = "~items@";
         load(0, 9_000);
@@ -212,6 +216,7 @@ class RegisterSearchTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"b", "~items@"})
+    @Tag("ci")
     void tombstonesAndAbandonedIntentsAreFoundAfterARestart(String name) {
         bucket = name;
         load(0, 5_000);
@@ -234,6 +239,7 @@ class RegisterSearchTest {
     }
 
     @Test
+    @Tag("ci")
     void searchForATombstoneReadsFewRows() {
         load(0, 5_000);
         vote(2_000, 2, RangeCluster.state(2, null), NODES);
@@ -248,6 +254,7 @@ class RegisterSearchTest {
     }
 
     @Test
+    @Tag("ci")
     void directoriesWithoutDigestsBuildThem() {
         load(0, 2_000);
         for (String node : NODES) {
@@ -267,6 +274,7 @@ class RegisterSearchTest {
     }
 
     @Test
+    @Tag("ci")
     void replicasWhoseTreesHaveDifferentDepthsAreCompared() {
         load(0, 17_000);
         cluster.stop("n1");
@@ -337,6 +345,7 @@ class RegisterSearchTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 2_999})
+    @Tag("ci")
     void missedVoteAtEitherEndOfACollectionIsFound(int number) {
         bucket = "~items@";
         load(0, 3_000);

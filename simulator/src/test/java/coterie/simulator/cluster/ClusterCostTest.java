@@ -85,8 +85,14 @@ class ClusterCostTest implements Interceptor {
         return message;
     }
 
+    @Test
+    void costsOfASmallClusterAreWithinTheBounds() {
+        assertWithinBounds(measure(3, 64));
+    }
+
     @ParameterizedTest
-    @CsvSource({"3, 64", "3, 1024", "24, 256"})
+    @CsvSource({"3, 1024", "24, 256"})
+    @Tag("ci")
     void costsDoNotGrowWithThePartitionsAndNoMemberIsBusier(int nodes, int partitions) {
         assertWithinBounds(measure(nodes, partitions));
     }

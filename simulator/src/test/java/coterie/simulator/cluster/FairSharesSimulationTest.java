@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Counts the work that callers get done on an overloaded node. */
@@ -39,6 +40,8 @@ class FairSharesSimulationTest {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("properties")
     void callersGetEqualWorkWhateverTheirRequestsConnectionsAndBuckets() {
         for (long seed : SEEDS) {
             SplittableRandom random = new SplittableRandom(seed);
@@ -81,6 +84,8 @@ class FairSharesSimulationTest {
 
     /** The times are simulated. They count the work that is ahead of a request at the replica. */
     @Test
+    @Tag("ci")
+    @Tag("properties")
     void floodMakesRoomForAQuietCallerAtAnotherCoordinator() {
         for (long seed : SEEDS) {
             SplittableRandom random = new SplittableRandom(seed);
@@ -98,6 +103,7 @@ class FairSharesSimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void oneCallerGetsEverythingEvenFromDistantReplicas() {
         for (int work : WORKS) {
             SharedNode node = new SharedNode(new SplittableRandom(work));
@@ -111,6 +117,8 @@ class FairSharesSimulationTest {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("properties")
     void callerWhoseReplicasHangLeavesTheNodeToOthers() {
         for (long seed : SEEDS) {
             SplittableRandom random = new SplittableRandom(seed);

@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import static coterie.simulator.cluster.Scenario.MILLIS;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.api.Failure;
@@ -16,6 +17,7 @@ import coterie.simulator.cluster.OutageTrial.Setting;
 import coterie.simulator.cluster.OutageTrial.Situation;
 import coterie.simulator.cluster.SteadyLoad.Sample;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,10 +25,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /** Pins what each request does in each situation, so that a worse outcome is never an accident. */
 class RequestOutcomeTest {
+
+    private static final String TABLE = "request-outcomes.txt";
 
     private static final String LEGEND =
             """
@@ -54,6 +60,13 @@ class RequestOutcomeTest {
             List.of("ok", "partial", "not-ready", "quorum-not-met");
 
     @Test
+    @DisabledIfSystemProperty(named = Golden.REWRITE, matches = "true")
+    void requestsToThreeNodesDoWhatTheTableSays() {
+        assertThat(Path.of("src/test/resources", TABLE)).content(UTF_8).contains(section(3, 3));
+    }
+
+    @Test
+    @Tag("ci")
     void everyRequestDoesWhatTheTableSays() throws IOException {
         StringBuilder table = new StringBuilder(LEGEND);
         for (int nodes = 3; nodes <= 5; nodes++) {
@@ -62,7 +75,7 @@ class RequestOutcomeTest {
         for (int nodes = 3; nodes <= 4; nodes++) {
             table.append('\n').append(section(nodes, 2));
         }
-        Golden.check(getClass(), "request-outcomes.txt", table.toString());
+        Golden.check(getClass(), TABLE, table.toString());
     }
 
     private static String section(int nodes, int n) {

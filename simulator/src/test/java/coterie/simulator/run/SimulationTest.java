@@ -34,8 +34,14 @@ class SimulationTest {
     private static final int MAX_FAILED_PERCENT_WITHOUT_FAULTS = 5;
     private static final int LONG_SEEDS = 2_000;
 
+    @Test
+    void runsWithTwoShardsViolateNoRuleAndAreDeterministic() {
+        run(2, SEEDS);
+    }
+
     @ParameterizedTest(name = "{0} shards")
-    @ValueSource(ints = {1, 2, 4})
+    @ValueSource(ints = {1, 4})
+    @Tag("ci")
     void runsWithFailuresViolateNoRuleAndAreDeterministic(int shards) {
         run(shards, SEEDS);
     }
@@ -66,6 +72,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void runsWithoutFailuresViolateNoRule() {
         for (long seed = 1; seed <= FAULT_FREE_SEEDS; seed++) {
             Scenario scenario = Scenario.of(seed, 0, 0, PlantedFault.NONE).withoutFailures();
@@ -111,6 +118,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void nodesUseLeasesDeltasAndHealthReports() {
         assertThat(SEEDS)
                 .flatMap(SimulationTest::messagesOf)
@@ -118,6 +126,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void someSeedsStayAtThePreviousVersion() {
         SimulatedCluster cluster =
                 runFirstSeedWith(new VersionPlan(ClusterVersion.PREVIOUS, false), _ -> {});
@@ -127,6 +136,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void someSeedsUpgradeWhileTheClientsAreRunning() {
         List<Integer> responsesBeforeUpgrade = new ArrayList<>();
 
@@ -159,6 +169,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void differentSeedsProduceDifferentTraces() {
         assertThat(Simulation.run(Scenario.of(1, 0, 0, PlantedFault.NONE)).traceHash())
                 .isNotEqualTo(Simulation.run(Scenario.of(2, 0, 0, PlantedFault.NONE)).traceHash());
