@@ -636,7 +636,7 @@
             </properties>
         </profile>
         <profile>
-            <!-- The default tier omits the tests of two modules. The next four profiles override this one. -->
+            <!-- The default tier omits the packages, and the tests of two modules. The next four override this. -->
             <id>default-tests</id>
             <activation>
                 <property>

@@ -156,6 +156,7 @@
                             <goal>shade</goal>
                         </goals>
                         <configuration>
+                            <skip>${default.tier}</skip>
                             <outputFile>${project.build.directory}/benchmarks.jar</outputFile>
                             <createDependencyReducedPom>false</createDependencyReducedPom>
                             <transformers>

@@ -16,6 +16,12 @@
         <!-- This module's tests belong to the CI tier, even without its tag. -->
         <maven.test.skip>${default.tier}</maven.test.skip>
         <groups/>
+        <!-- Nothing in the default tier uses the packages. -->
+        <assembly.skipAssembly>${default.tier}</assembly.skipAssembly>
+        <cyclonedx.skip>${default.tier}</cyclonedx.skip>
+        <exec.skip>${default.tier}</exec.skip>
+        <jdeb.skip>${default.tier}</jdeb.skip>
+        <license.skipAddThirdParty>${default.tier}</license.skipAddThirdParty>
         <maven.install.skip>true</maven.install.skip>
         <maven.deploy.skip>true</maven.deploy.skip>
     </properties>

@@ -49,6 +49,9 @@ jobs:
           diff /dev/null "$RUNNER_TEMP/errors"
       - run: mvn -B verify
         if: ${{ !cancelled() }}
+      # The default tier builds no packages.
+      - run: mvn -B -DskipTests package
+        if: ${{ !cancelled() }}
 
   # The runner has its own Docker and systemd, and reaches the registry of the real base images.
   hosts:
