@@ -253,7 +253,7 @@ class ExportCompletenessTest {
     void exportContinuesAfterAnInterruptedPageAsLongAsItAdvances() throws Exception {
         try (EmbeddedCluster cluster = cluster("one", 1)) {
             IntStream.range(0, 30)
-                    .forEach(i -> cluster.run(0, "put", "b", "k%" + i, "v").assertSuccess());
+                    .forEach(i -> cluster.run(0, "put", "b", "k%25" + i, "v").assertSuccess());
             String whole = cluster.run(0, "export", "b").assertSuccess();
             String overload = "{\"status\":429,\"problem\":{\"code\":\"overloaded\"}}\n";
 
