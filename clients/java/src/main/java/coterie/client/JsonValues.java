@@ -16,12 +16,14 @@ import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JacksonSerializable;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.SerializationContext;
@@ -102,13 +104,16 @@ final class JsonValues {
     }
 
     /**
-     * Jackson 3 does not see the annotations of Jackson 2's databind. It would silently read and
-     * write other JSON than the class has stored so far.
+     * Jackson 3 does not see the annotations of Jackson 2's databind, and takes its {@code
+     * JsonNode} for a bean. It would silently read and write other JSON than the class has stored
+     * so far.
      */
-    private static final class OldAnnotationCheck extends JacksonAnnotationIntrospector {
+    private static final class OldDatabindCheck extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1L;
         private static final String OLD_PACKAGE = "com.fasterxml.jackson.databind.annotation.";
         private static final String NEW_PACKAGE = "tools.jackson.databind.annotation.";
+        private static final String OLD_INTERFACE =
+                "com.fasterxml.jackson.databind.JsonSerializable";
 
         @Override
         public @Nullable Object findSerializer(MapperConfig<?> config, Annotated element) {
@@ -136,7 +141,22 @@ final class JsonValues {
                                             name.replace(OLD_PACKAGE, NEW_PACKAGE)));
                 }
             }
+            if (element instanceof AnnotatedClass
+                    && hasOldInterface(element.getRawType())
+                    && !JacksonSerializable.class.isAssignableFrom(element.getRawType())) {
+                throw new IllegalArgumentException(
+                        "%s is a JsonNode or JsonSerializable of Jackson 2, whose content would be lost: use those of tools.jackson.databind"
+                                .formatted(element.getName()));
+            }
             return element;
+        }
+
+        private static boolean hasOldInterface(@Nullable Class<?> type) {
+            return type != null
+                    && (type.getName().equals(OLD_INTERFACE)
+                            || hasOldInterface(type.getSuperclass())
+                            || Stream.of(type.getInterfaces())
+                                    .anyMatch(OldDatabindCheck::hasOldInterface));
         }
     }
 
@@ -146,7 +166,7 @@ final class JsonValues {
                 DocumentCodec.JSON
                         .rebuild()
                         .accessorNaming(new PropertyNames())
-                        .annotationIntrospector(new OldAnnotationCheck())
+                        .annotationIntrospector(new OldDatabindCheck())
                         .changeDefaultVisibility(visibility ->
                                 visibility
                                         .withCreatorVisibility(Visibility.ANY)

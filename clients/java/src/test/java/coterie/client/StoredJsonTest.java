@@ -8,6 +8,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.databind.JsonSerializable;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -133,5 +134,35 @@ class StoredJsonTest {
         assertThat(Codec.json(BothNames.class).encode(new BothNames("a")))
                 .asString(UTF_8)
                 .isEqualTo("{\"first_name\":\"a\"}");
+    }
+
+    abstract static class OldNode implements JsonSerializable {
+        public boolean isArray() {
+            return false;
+        }
+    }
+
+    static final class OldObjectNode extends OldNode {}
+
+    record OldBody(OldNode body) {}
+
+    static Stream<Object> valuesWithOldNodes() {
+        OldNode node = new OldObjectNode();
+        return Stream.of(node, new OldBody(node), Map.of("body", node));
+    }
+
+    @ParameterizedTest
+    @MethodSource("valuesWithOldNodes")
+    void anOldNodeIsNotStoredAsItsGetters(Object value) {
+        assertThatThrownBy(() -> Codec.json(Object.class).encode(value))
+                .hasMessageContainingAll("OldObjectNode", "Jackson 2", "tools.jackson");
+    }
+
+    @Test
+    void anOldNodeIsNotReadAsAnEmptyOne() {
+        byte[] stored = "{\"a\":1}".getBytes(UTF_8);
+
+        assertThatThrownBy(() -> Codec.json(OldObjectNode.class).decoder().apply(stored))
+                .hasMessageContainingAll("OldObjectNode", "Jackson 2");
     }
 }
