@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
@@ -125,7 +126,10 @@ public final class UpdateCommand implements Subcommand {
                 api.request("POST", target, headers, update.toString().getBytes(UTF_8))
                         .requireSuccess();
         response.warnIfPartial();
-        if (print) {
+        if (print && response.status() == 204) {
+            throw new ProblemException(
+                    "not-printed: the update was applied, but --print needs a node of version 0.11");
+        } else if (print) {
             System.out.println(response.json());
         }
         return 0;

@@ -291,11 +291,21 @@ class MixedClusterTest {
                                         cluster.url(upgraded))
                                 .err())
                 .contains("300 stored");
-        String exported =
-                CliResult.run("export", bucket, "--url", cluster.url(old)).assertSuccess();
-        assertThat(exported.lines()).hasSize(300);
+        assertThat(CliResult.run("export", bucket, "--url", cluster.url(old)).err())
+                .contains("needs a node of version 0.11");
         assertThat(CliResult.run("export", bucket, "--url", cluster.url(upgraded)).assertSuccess())
-                .isEqualTo(exported);
+                .hasLineCount(300);
+        assertThat(
+                        CliResult.run(
+                                        "update",
+                                        "old",
+                                        "m",
+                                        "--enable=f",
+                                        "--print",
+                                        "--url",
+                                        cluster.url(old))
+                                .err())
+                .contains("the update was applied");
     }
 
     private static int putExpiring(PartitionableCluster cluster, int node) {
