@@ -193,6 +193,10 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     private KeyResult result(Key key, RequestHeaders options, ImportOutcome outcome) {
         return switch (outcome) {
+            case ImportOutcome.Attempted(Failure failure) -> {
+                meter.recordWriteFailure(failure);
+                yield KeyResult.failed(key, problem(key, options, failure, true, "R or W"));
+            }
             case ImportOutcome.Attempted(WriteOutcome write) -> {
                 // The action only selects the wording of a rejection, and the expiry to report.
                 KeyResult result = result(key, KeyWrite.Store.DELETE, options, write);
@@ -290,12 +294,20 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     }
 
     Problem problem(Key key, RequestHeaders options, Failure failure, boolean isWrite) {
+        return problem(key, options, failure, isWrite, isWrite ? "W" : "R");
+    }
+
+    /**
+     * @param quorums what the client could lower
+     */
+    private Problem problem(
+            Key key, RequestHeaders options, Failure failure, boolean isWrite, String quorums) {
         if (!options.isSession()) {
             Problem problem = FailureMapper.problem(failure, isWrite);
             return failure instanceof Failure.QuorumNotMet notMet
                             && notMet.required() > 1
                             && !notMet.mayHaveLostData()
-                    ? problem.withAdvice("a lower " + (isWrite ? "W" : "R") + " may succeed")
+                    ? problem.withAdvice("a lower " + quorums + " may succeed")
                     : problem;
         }
         int n = Math.min(cluster.metadata().bucket(key.bucket()).n(), cluster.eligibleOwnerCount());
