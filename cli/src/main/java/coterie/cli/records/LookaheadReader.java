@@ -39,6 +39,7 @@ public final class LookaheadReader {
     static final int BOM_BYTES = 3;
 
     private static final int CHUNK_BYTES = 1 << 16;
+    private static final int FIRST_PEEK_BYTES = 512;
 
     /** Descriptions of unsupported file formats, by their first four bytes in hex. */
     private static final Map<String, String> BINARY_FORMATS =
@@ -221,7 +222,9 @@ public final class LookaheadReader {
                 if (length == 0 || peek(offset) < 0) {
                     return length == 0 ? 0 : -1;
                 }
-                int count = Math.min(length, bufferEnd - bufferStart - offset);
+                // Most records are short, and each has a parser that fills its whole buffer.
+                int wanted = Math.min(length, Math.max(FIRST_PEEK_BYTES, offset));
+                int count = Math.min(wanted, bufferEnd - bufferStart - offset);
                 System.arraycopy(buffer, bufferStart + offset, bytes, start, count);
                 offset += count;
                 return count;
@@ -276,14 +279,12 @@ public final class LookaheadReader {
     }
 
     private boolean append(CharBuffer text) throws IOException {
-        for (int i = text.position(); i < text.limit() && !hasNul; i++) {
-            if (text.get(i) == 0) {
-                hasNul = true;
-                text.limit(i);
-            }
-        }
-        ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
-        int length = bytes.remaining();
+        String decoded = text.toString();
+        int nul = decoded.indexOf(0);
+        hasNul |= nul >= 0;
+        byte[] bytes =
+                (nul < 0 ? decoded : decoded.substring(0, nul)).getBytes(StandardCharsets.UTF_8);
+        int length = bytes.length;
         if (bufferEnd + length > buffer.length) {
             int bufferedBytes = bufferEnd - bufferStart;
             byte[] target =
@@ -295,7 +296,7 @@ public final class LookaheadReader {
             bufferStart = 0;
             bufferEnd = bufferedBytes;
         }
-        bytes.get(buffer, bufferEnd, length);
+        System.arraycopy(bytes, 0, buffer, bufferEnd, length);
         bufferEnd += length;
         return length > 0;
     }

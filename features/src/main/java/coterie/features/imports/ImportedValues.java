@@ -62,6 +62,10 @@ record ImportedValues(KeyWrite.Restore restore) {
         if (found.isAbsent()) {
             return hasValue() ? Match.OTHER : Match.SAME;
         }
+        Value single = singleValue();
+        if (single != null && found.values().size() == 1 && !single.outlivesMap()) {
+            return single.equals(found.values().getFirst().value()) ? Match.SAME : Match.OTHER;
+        }
         boolean hasMap = restore.values().stream().anyMatch(Value::isMapEntry);
         boolean isSameMap = hasMap == found.hasMapEntries() && (!hasMap || hasSameMap(found));
         if (!isSameMap && !(hasMap && hasSameMap(withoutRepeatedTotals(found)))) {

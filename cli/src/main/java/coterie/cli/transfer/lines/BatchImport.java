@@ -29,7 +29,7 @@ final class BatchImport {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Write(PendingLine line, byte[] request) {}
+    private record Write(PendingLine line, String path, byte[] request) {}
 
     private final ImportTarget target;
     private final BatchClient batches;
@@ -76,10 +76,12 @@ final class BatchImport {
         List<Write> writes = new ArrayList<>();
         for (PendingLine line : lines) {
             ExportLine.ImportValue value = line.line().siblings().getFirst();
-            String context = writeContexts.get(path(line));
+            String path = path(line);
+            String context = writeContexts.get(path);
             writes.add(
                     new Write(
                             line,
+                            path,
                             BatchClient.encodeImport(
                                     target.bucket(), key(line), context, value, target.mode())));
         }
@@ -126,7 +128,7 @@ final class BatchImport {
                 target.warnIfPartial(result.isPartial());
                 if (result.status() == 201 || result.status() == 204) {
                     if (result.context() != null) {
-                        writeContexts.put(path(line), result.context());
+                        writeContexts.put(pending.get(i).path(), result.context());
                     }
                     done.add(line);
                     listener.onDone(line, result.status() == 201);

@@ -1,5 +1,6 @@
 package coterie.cli.transfer.lines;
 
+import coterie.http.keys.BatchRoute;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,7 +31,7 @@ final class LineWriters implements AutoCloseable {
 
     private static final int WRITERS = 16;
 
-    private static final int MAX_GROUP_LINES = 256;
+    private static final int MAX_GROUP_LINES = BatchRoute.MAX_REQUESTS;
 
     /** How long an idle writer leaves lines waiting, if the input is slow. */
     private static final long MAX_WAIT_MILLIS = 200;
@@ -39,7 +40,7 @@ final class LineWriters implements AutoCloseable {
     private static final int MAX_GROUP_BYTES = 256 * 1024;
 
     /** Limits the lines that have been read but not yet stored. */
-    private static final int MAX_PENDING_LINES = 2 * WRITERS * MAX_GROUP_LINES;
+    private static final int MAX_PENDING_LINES = WRITERS * MAX_GROUP_LINES;
 
     /**
      * Limits pending lines to an eighth of the heap, because each needs several copies: the line,

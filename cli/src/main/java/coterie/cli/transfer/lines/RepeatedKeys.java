@@ -1,11 +1,13 @@
 package coterie.cli.transfer.lines;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.records.ExportLine;
-import coterie.cluster.register.RequestId;
 import coterie.http.protocol.PercentEncoding;
 import coterie.ring.Key;
+import coterie.ring.KeyHash;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -87,7 +89,7 @@ public final class RepeatedKeys implements Closeable {
         for (ExportLine.ImportValue value : line.siblings()) {
             byte[] bytes = value.bytes();
             String type = bytes == null ? "" : value.contentType() + "\n" + value.expiry();
-            sum += RequestId.hash(type, Objects.requireNonNullElse(bytes, new byte[0])).getLong();
+            sum += KeyHash.of(type.getBytes(UTF_8), Objects.requireNonNullElse(bytes, new byte[0]));
         }
         return sum;
     }
