@@ -171,7 +171,7 @@ final class LineWriters implements AutoCloseable {
         for (PendingLine next = writer.waiting().peek();
                 next != null;
                 next = writer.waiting().peek()) {
-            bytes += next.line().sizeBytes();
+            bytes += next.line().key().length + next.line().sizeBytes();
             boolean fits =
                     group.isEmpty() || (group.size() < MAX_GROUP_LINES && bytes <= MAX_GROUP_BYTES);
             if (!fits || !keys.add(ByteBuffer.wrap(next.line().key()))) {
