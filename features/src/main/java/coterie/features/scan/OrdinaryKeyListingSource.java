@@ -16,6 +16,7 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -78,7 +79,7 @@ record OrdinaryKeyListingSource(
                             ? null
                             : record.visibleToClient(bucket, nowMillis, shard.storesReceipts()));
         }
-        return values;
+        return Collections.unmodifiableList(values);
     }
 
     @Override
