@@ -157,7 +157,7 @@ final class ClusterExport {
                     .writeTo(
                             line -> out.lines().accept((line + "\n").getBytes(UTF_8)),
                             out.after(),
-                            out.onPage()::accept);
+                            out.onPage());
         } catch (ProblemException e) {
             omitTable(table, e, Omissions.Kind.INCOMPLETE_TABLE);
             if (e.hasCode(NO_SUCH_TABLE)) {

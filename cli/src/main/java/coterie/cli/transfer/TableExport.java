@@ -29,7 +29,7 @@ record TableExport(DynamoClient client, String table, Backoff backoff) {
      * @param after a position from which to continue, or null
      * @param onPage receives the position after each page with items, except the last page
      */
-    long writeTo(Consumer<String> output, @Nullable String after, Consumer<String> onPage) {
+    long writeTo(Consumer<String> output, @Nullable String after, Consumer<? super String> onPage) {
         ObjectNode request = DynamoClient.object().put("TableName", table);
         // Not retried, so that a wrong URL or name is reported at once.
         client.call("DescribeTable", request);
