@@ -145,7 +145,8 @@ final class JsonValues {
                     && hasOldInterface(element.getRawType())
                     && !JacksonSerializable.class.isAssignableFrom(element.getRawType())) {
                 throw new IllegalArgumentException(
-                        "%s is a JsonNode or JsonSerializable of Jackson 2, whose content would be lost: use those of tools.jackson.databind"
+                        ("%s is a JsonNode or JsonSerializable of Jackson 2, whose content would be lost:"
+                                        + " use those of tools.jackson.databind")
                                 .formatted(element.getName()));
             }
             return element;

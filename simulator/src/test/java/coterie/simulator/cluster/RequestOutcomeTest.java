@@ -17,7 +17,6 @@ import coterie.simulator.cluster.OutageTrial.Setting;
 import coterie.simulator.cluster.OutageTrial.Situation;
 import coterie.simulator.cluster.SteadyLoad.Sample;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,7 +61,9 @@ class RequestOutcomeTest {
     @Test
     @DisabledIfSystemProperty(named = Golden.REWRITE, matches = "true")
     void requestsToThreeNodesDoWhatTheTableSays() {
-        assertThat(Path.of("src/test/resources", TABLE)).content(UTF_8).contains(section(3, 3));
+        assertThat(getClass().getResourceAsStream("/" + TABLE))
+                .asString(UTF_8)
+                .contains(section(3, 3));
     }
 
     @Test
