@@ -26,7 +26,11 @@ import tools.jackson.databind.JsonNode;
 /** Copies the pages in which a node exports the ordinary keys of a bucket. */
 final class OrdinaryExport {
 
+    private static final int MIN_PAGE_KEYS = 400;
     private static final int MAX_PAGE_KEYS = 4_000;
+
+    /** A node lists the values of a page of this size, and must read further ones separately. */
+    private static final long PAGE_BYTES = 2_500_000;
 
     /** A page after an interruption is this many times shorter. */
     private static final int REDUCTION = 8;
@@ -38,7 +42,12 @@ final class OrdinaryExport {
     private final Map<String, String> headers;
     private final Runnable onPartial;
     private final ExportOutput out;
+    private long lineCount;
+    private long lineBytes;
+
+    /** Below the maximum after an interruption. */
     private int limit = MAX_PAGE_KEYS;
+
     private @Nullable String after;
 
     /** The last line that has been handled, if {@link #after} is not its key yet. */
@@ -132,6 +141,8 @@ final class OrdinaryExport {
             }
         }
         lastLine = line;
+        lineCount++;
+        lineBytes += line.length;
     }
 
     /** Returns whether any key has been handled since the last call. */
@@ -164,7 +175,12 @@ final class OrdinaryExport {
     }
 
     private CompletableFuture<Page> request(@Nullable String position) {
-        String target = pages.target(path(pages.bucket()), limit, position);
+        int keys =
+                Math.clamp(
+                        PAGE_BYTES * lineCount / Math.max(1, lineBytes),
+                        MIN_PAGE_KEYS,
+                        MAX_PAGE_KEYS);
+        String target = pages.target(path(pages.bucket()), Math.min(limit, keys), position);
         return CompletableFuture.supplyAsync(
                 () -> api.resending("GET", target, headers, sent -> open(target, sent)),
                 Thread::startVirtualThread);
