@@ -28,7 +28,7 @@ mkfifo ready
         echo quit
     fi
     cat >>"$log"
-} <ready | record node dev --http-port 0 --data data >ready || true
+} <ready | record node dev --http-port 0 --data data --exit-on-eof >ready || true
 if [ -f "$work/trained" ] && [ -s "$work/node" ] && [ -s "$work/client" ]; then
     chmod a+r node client
     mv "$work/client" "$caches/client$suffix"

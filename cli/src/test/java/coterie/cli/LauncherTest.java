@@ -590,7 +590,7 @@ class LauncherTest {
 
         assertThat(Files.readAllLines(fakeJdk().resolve("bin/java.calls")))
                 .anyMatch(call -> call.matches(".*ArchiveClassesAtExit.*Main dev .*"))
-                .anyMatch(call -> call.matches(".*AOTCacheOutput.*Main dev .*"))
+                .anyMatch(call -> call.matches(".*AOTCacheOutput.*Main dev .*--exit-on-eof.*"))
                 .allMatch(call -> call.contains(NO_BASE64_INTRINSICS));
     }
 
