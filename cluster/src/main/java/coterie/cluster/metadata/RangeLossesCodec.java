@@ -133,7 +133,7 @@ public final class RangeLossesCodec {
     static Set<PartitionId> readPartitions(Input in) throws MalformedException {
         Set<PartitionId> partitions = new TreeSet<>();
         for (int remaining = in.count(Short.BYTES); remaining > 0; remaining--) {
-            partitions.add(PartitionId.of(in.u16()));
+            partitions.add(new PartitionId(in.u16()));
         }
         return partitions;
     }
