@@ -65,6 +65,9 @@ class DifferentialTest {
         int successes = 0;
         for (int seed = 0; seed < REQUESTS && differences.size() < 20; seed++) {
             RandomRequests.Request request = new RandomRequests(new SplittableRandom(seed)).next();
+            if (hasIndexWithTwoPartitionAttributes(request)) {
+                continue;
+            }
             createItemBeforeRemoval(dynalite, request);
             JsonNode coterieResponse =
                     normalize(request, cluster.call(request.operation(), request.body()));
@@ -86,6 +89,12 @@ class DifferentialTest {
         }
         assertThat(differences).isEmpty();
         assertThat(successes).isBetween(REQUESTS / 3, 2 * REQUESTS / 3);
+    }
+
+    /** Unlike DynamoDB, dynalite allows only one attribute in a global index's partition key. */
+    private static boolean hasIndexWithTwoPartitionAttributes(RandomRequests.Request request) {
+        JsonNode keys = request.body().path("GlobalSecondaryIndexes").path(0).path("KeySchema");
+        return keys.findValuesAsString("KeyType").equals(List.of("HASH", "HASH"));
     }
 
     /** Unlike DynamoDB, dynalite creates a missing item for an expression that only removes. */
