@@ -270,7 +270,8 @@ final class MessageExamples {
                 BUCKETS.generate(random),
                 Gen.bytes(0, 9).generate(random),
                 random.nextInt(Integer.MAX_VALUE),
-                Gen.lists(starts, 1, 9).generate(random));
+                Gen.lists(starts, 1, 9).generate(random),
+                Gen.oneOf(List.of(ListPartitions.Detail.values())).generate(random));
     }
 
     private static PeerReply pages(long id, Epoch epoch, SplittableGenerator random) {
@@ -279,7 +280,11 @@ final class MessageExamples {
                         new PartitionPage.Entry(
                                 KEYS.generate(each),
                                 each.nextBoolean() ? Ballot.NONE : Ballot.startOf(7),
-                                each.nextBoolean());
+                                each.nextBoolean(),
+                                each.nextBoolean()
+                                        ? null
+                                        : new VersionDigest(each.nextLong(), each.nextLong()),
+                                each.nextBoolean() ? null : siblings(each));
         Gen<PartitionPage> pages =
                 each ->
                         each.nextInt(4) == 0
