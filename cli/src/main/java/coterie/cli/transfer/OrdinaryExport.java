@@ -5,6 +5,7 @@ import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
 import coterie.cli.api.ResponseJson;
+import coterie.cli.api.Retries;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.options.KeyPages;
 import coterie.cli.records.BatchClient;
@@ -42,6 +43,7 @@ final class OrdinaryExport {
     private final Map<String, String> headers;
     private final Runnable onPartial;
     private final ExportOutput out;
+    private final Retries retries = new Retries(Retries.BACKOFF);
     private long lineCount;
     private long lineBytes;
 
@@ -181,13 +183,15 @@ final class OrdinaryExport {
                         MIN_PAGE_KEYS,
                         MAX_PAGE_KEYS);
         String target = pages.target(path(pages.bucket()), Math.min(limit, keys), position);
+        // Once a page cannot become shorter, only waiting helps against overload.
+        boolean isShortest = limit == 1;
         return CompletableFuture.supplyAsync(
-                () -> api.resending("GET", target, headers, sent -> open(target, sent)),
+                () -> retries.run(() -> open(target), "", e -> isShortest && e.isOverload()),
                 Thread::startVirtualThread);
     }
 
-    private Page open(String target, Map<String, String> sent) {
-        ResponseLines lines = new ResponseLines(api.stream("GET", target, sent, new byte[0]));
+    private Page open(String target) {
+        ResponseLines lines = new ResponseLines(api.stream("GET", target, headers, new byte[0]));
         try {
             JsonNode head = ResponseJson.parse(lines.next());
             if (!head.path("count").isInt()) {

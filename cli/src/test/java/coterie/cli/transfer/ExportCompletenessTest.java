@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -38,6 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that a successful backup or export is complete, or reports its omissions. */
 @Tag("ci")
 class ExportCompletenessTest {
+
+    /** A proxy sends this body with the status 429. */
+    private static final String SHED = "{\"code\":\"overloaded\"}";
 
     @TempDir private Path directory;
 
@@ -84,12 +88,9 @@ class ExportCompletenessTest {
                     String target = rewriteTarget.apply(exchange.getRequestURI().toString());
                     ApiClient.ApiResponse response = node.request("GET", target, headers, null);
                     exchange.getResponseHeaders().set("Coterie-Cluster", "c");
-                    exchange.sendResponseHeaders(response.status(), 0);
-                    exchange.getResponseBody()
-                            .write(
-                                    rewriteBody
-                                            .apply(new String(response.body(), UTF_8))
-                                            .getBytes(UTF_8));
+                    String body = rewriteBody.apply(new String(response.body(), UTF_8));
+                    exchange.sendResponseHeaders(body.equals(SHED) ? 429 : response.status(), 0);
+                    exchange.getResponseBody().write(body.getBytes(UTF_8));
                     exchange.close();
                 });
         proxy.start();
@@ -261,6 +262,26 @@ class ExportCompletenessTest {
                 assertThat(exportThroughCut(cluster, 3, ending).assertSuccess()).isEqualTo(whole);
                 assertThat(exportThroughCut(cluster, 0, ending).status()).isEqualTo(1);
             }
+        }
+    }
+
+    @Test
+    void exportWaitsOutAnOverloadThatShorterPagesDoNotAvoid() throws Exception {
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            cluster.run(0, "put", "b", "k", "v").assertSuccess();
+            AtomicInteger pages = new AtomicInteger();
+            UnaryOperator<String> shed =
+                    body ->
+                            body.startsWith("{\"count\"") && pages.incrementAndGet() <= 5
+                                    ? SHED
+                                    : body;
+
+            CliResult result =
+                    run("export", "b", "--url", proxy(cluster.api(0), path -> path, shed));
+
+            assertThat(result.assertSuccess())
+                    .isEqualTo(cluster.run(0, "export", "b").assertSuccess());
+            assertThat(result.err()).contains("retrying after");
         }
     }
 
