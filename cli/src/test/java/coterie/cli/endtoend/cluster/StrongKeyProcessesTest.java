@@ -170,9 +170,11 @@ class StrongKeyProcessesTest {
                                             id)
                                     .status())
                     .isZero();
-            cluster.start(0);
+            cluster.launch(0);
+            cluster.awaitNotReady(0, "cut off from a majority");
             cluster.wipe(1);
-            assertThat(cluster.join(1, 0).nextLine()).startsWith("ready ");
+            NodeUnderTest emptyNode = cluster.join(1, 0);
+            cluster.awaitNotReady(1, "unreachable or awaiting repair");
             run(cluster, 0, "remove", "n3", "--force");
             await(
                     "status reports the loss",
@@ -189,6 +191,7 @@ class StrongKeyProcessesTest {
             await(
                     "n3 is gone",
                     () -> cluster.getJson(0, "/v1/cluster").path("members").size() == 2);
+            assertThat(emptyNode.nextLine()).startsWith("ready ");
             assertThat(run(cluster, 1, "get", "--strong", "b", "k")).startsWith("kept");
         }
     }
