@@ -537,6 +537,18 @@ public final class ApiClient {
         return request("GET", "/v1/buckets/" + name, headers, null).json();
     }
 
+    /** For one of a command's many reads, so that a brief overload does not end the command. */
+    public ApiResponse getDespiteOverload(String target, Map<String, String> headers) {
+        return new Retries(Retries.BACKOFF)
+                .run(
+                        () -> {
+                            ApiResponse response = request("GET", target, headers, null);
+                            return response.status() == 429 ? response.requireSuccess() : response;
+                        },
+                        "",
+                        RequestException::isOverload);
+    }
+
     public ApiResponse get(String target) {
         return request("GET", target, Map.of(), null);
     }

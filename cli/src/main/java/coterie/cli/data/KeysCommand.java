@@ -139,7 +139,7 @@ public final class KeysCommand implements Subcommand {
                 pages.firstPageTarget(strong.keySpace()) + "&values=true&reverse=" + reverse;
         try (StandardOutput console = new StandardOutput()) {
             for (String target = firstPageTarget; target != null; ) {
-                byte[] page = api.request("GET", target, headers, null).requireSuccess().body();
+                byte[] page = api.getDespiteOverload(target, headers).requireSuccess().body();
                 pages.checkCoverage(page);
                 String next = KeyPages.printEntries(page, console);
                 target =

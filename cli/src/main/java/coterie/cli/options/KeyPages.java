@@ -104,7 +104,7 @@ public final class KeyPages {
             @Nullable String after) {
         String target = target(space.path(bucket), PAGE_KEYS, after);
         return CompletableFuture.supplyAsync(
-                () -> client.request("GET", target, headers, null).json(),
+                () -> client.getDespiteOverload(target, headers).json(),
                 Thread::startVirtualThread);
     }
 

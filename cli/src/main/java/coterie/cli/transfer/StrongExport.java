@@ -61,7 +61,7 @@ record StrongExport(ApiClient api, KeyPages pages, Map<String, String> headers, 
                 for (; !inFlight.isEmpty(); requested--) {
                     var _ = awaitResponse(key, inFlight.remove());
                 }
-                response = startRead(key).get();
+                response = api.getDespiteOverload(path(key), headers);
             }
             write(key, response);
         }
@@ -69,8 +69,11 @@ record StrongExport(ApiClient api, KeyPages pages, Map<String, String> headers, 
 
     private Supplier<ApiClient.ApiResponse> startRead(Key key) {
         api.requireProxyPreservesKeyPath(key.bucket(), key.bytes());
-        return api.startRequest(
-                "GET", KeySpacePath.STRONG.path(key.bucket(), key.bytes()), headers, null);
+        return api.startRequest("GET", path(key), headers, null);
+    }
+
+    private static String path(Key key) {
+        return KeySpacePath.STRONG.path(key.bucket(), key.bytes());
     }
 
     private ApiClient.ApiResponse awaitResponse(

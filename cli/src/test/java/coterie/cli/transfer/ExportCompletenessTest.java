@@ -35,6 +35,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a successful backup or export is complete, or reports its omissions. */
 @Tag("ci")
@@ -281,6 +283,33 @@ class ExportCompletenessTest {
 
             assertThat(result.assertSuccess())
                     .isEqualTo(cluster.run(0, "export", "b").assertSuccess());
+            assertThat(result.err()).contains("retrying after");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "keys b@, '{\"keys\"', 1",
+        "keys b@ --values --prefix c/, '{\"keys\"', 1",
+        "export b@ --strong, '{\"keys\"', 1",
+        "export b@ --strong, value, 2"
+    })
+    void listingWaitsOutAnOverload(String command, String shedStart, int shedCount)
+            throws Exception {
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            cluster.run(0, "put", "b@", "c/k", "value").assertSuccess();
+            cluster.run(0, "put", "--strong", "b@", "c/k", "value").assertSuccess();
+            AtomicInteger responses = new AtomicInteger();
+            UnaryOperator<String> shed =
+                    body ->
+                            body.startsWith(shedStart) && responses.incrementAndGet() <= shedCount
+                                    ? SHED
+                                    : body;
+            String url = proxy(cluster.api(0), path -> path, shed);
+
+            CliResult result = run((Object[]) (command + " --url " + url).split(" "));
+
+            assertThat(result.assertSuccess()).contains("c/k");
             assertThat(result.err()).contains("retrying after");
         }
     }
