@@ -71,18 +71,29 @@ class SteadyStateTest implements Interceptor {
         load = new ChurningLoad(cluster);
     }
 
-    /** Returns the greatest size of each table and queue during that time. */
+    /**
+     * Returns the greatest size of each table and queue during that time. A size counts if it lasts
+     * for a round, because a census may meet a checkpoint, which briefly holds many digests.
+     */
     private Map<String, Long> run(int minutes) {
         Map<String, Long> peaks = new TreeMap<>();
         for (int minute = 0; minute < minutes; minute += SAMPLE_MINUTES) {
-            for (long millis = 0; millis < SAMPLE_MINUTES * MINUTE_MILLIS; millis += ROUND_MILLIS) {
-                load.sendRound();
-                cluster.scheduler().time().advanceMillis(ROUND_MILLIS);
-            }
-            SizeCensus.of(cluster).forEach((name, size) -> peaks.merge(name, size, Math::max));
+            runRounds(SAMPLE_MINUTES * MINUTE_MILLIS / ROUND_MILLIS - 1);
+            Map<String, Long> earlier = SizeCensus.of(cluster);
+            runRounds(1);
+            Map<String, Long> now = SizeCensus.of(cluster);
+            now.forEach((name, size) ->
+                    peaks.merge(name, Math.min(size, earlier.getOrDefault(name, 0L)), Math::max));
         }
         assertThat(cluster.violations().toList()).isEmpty();
         return peaks;
+    }
+
+    private void runRounds(long count) {
+        for (long round = 0; round < count; round++) {
+            load.sendRound();
+            cluster.scheduler().time().advanceMillis(ROUND_MILLIS);
+        }
     }
 
     private static List<String> grown(Map<String, Long> before, Map<String, Long> after) {
