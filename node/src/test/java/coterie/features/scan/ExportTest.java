@@ -25,6 +25,7 @@ import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -168,6 +169,22 @@ class ExportTest {
 
         assertThat(list().keys()).hasSize(1);
         assertThat(list().values()).isEmpty();
+    }
+
+    @Test
+    void recordsBeyondThePagesBudgetAreLeftToReads() {
+        Siblings large = replacing(OLD, new Content("a/b", new byte[ListedRecord.MAX_BYTES / 2]));
+        long recordBytes = ListedRecord.bytesOf(large);
+        int keys = (int) (2 * ListOperation.MAX_RECORD_BYTES / recordBytes);
+        for (int i = 0; i < keys; i++) {
+            store(ShardFixture.key(i), large, 0, 1, 2);
+        }
+
+        ListOutcome.Listed page = (ListOutcome.Listed) list(null, null, keys);
+
+        assertThat(page.keys()).hasSize(keys);
+        assertThat(page.values().stream().filter(Objects::nonNull).count() * recordBytes)
+                .isBetween(recordBytes, ListOperation.MAX_RECORD_BYTES + recordBytes);
     }
 
     @Test
