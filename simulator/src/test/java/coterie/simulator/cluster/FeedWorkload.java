@@ -255,7 +255,12 @@ final class FeedWorkload {
 
     /** A dead member stays a primary while its removal waits for lost strong keys. */
     private ReplicaCount livingPrimariesOf(Key key) {
-        Set<NodeId> living = new TreeSet<>(cluster.primaries(key, BucketProperties.DEFAULT.n()));
+        Set<NodeId> living =
+                new TreeSet<>(
+                        cluster.ring()
+                                .preferenceList(
+                                        cluster.partitioner().of(key), BucketProperties.DEFAULT.n())
+                                .primaries());
         living.retainAll(cluster.processes().stream().map(SimulatedProcess::self).toList());
         return new ReplicaCount.Exactly(living.size());
     }

@@ -129,8 +129,10 @@ class DisasterDrillTest {
         assertThat(plan.out() + plan.err()).contains("--confirm " + clusterId);
         run(recover + " --confirm " + clusterId);
         for (int node = EAST; node < NEW_HOME; node++) {
-            assertThat(cluster.join(node, EAST, "--region", "east").nextLine())
-                    .startsWith("ready ");
+            var _ = cluster.join(node, EAST, "--region", "east");
+        }
+        for (int node = EAST; node < NEW_HOME; node++) {
+            cluster.awaitNotReady(node, "unreachable or awaiting repair");
         }
     }
 

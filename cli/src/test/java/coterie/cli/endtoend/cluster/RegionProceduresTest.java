@@ -204,12 +204,15 @@ class RegionProceduresTest {
                 IntStream.range(EAST, EAST + 3)
                         .mapToObj(node -> cluster.join(node, EAST, "--region", "east"))
                         .toList();
-        survivors.forEach(node -> assertThat(node.nextLine()).startsWith("ready "));
+        for (int node = EAST; node < EAST + 3; node++) {
+            cluster.awaitNotReady(node, "unreachable or awaiting repair");
+        }
         await("east is reachable", () -> run(EAST, "status").out().contains("3 of 3"));
         runFromManual(EAST, "remove --region home");
         await("the loss is reported", () -> run(EAST, "status").out().contains("too few replicas"));
         run(EAST, "accept-loss --epoch " + cluster.client(EAST).status().epoch()).assertSuccess();
         await("home is removed", () -> cluster.client(EAST).status().members().size() == 3);
+        survivors.forEach(node -> assertThat(node.nextLine()).startsWith("ready "));
         awaitSafe(EAST);
     }
 
