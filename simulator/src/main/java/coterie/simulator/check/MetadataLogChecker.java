@@ -68,6 +68,7 @@ public final class MetadataLogChecker {
     private final TreeMap<LogSlot, HistoryItem> latestItemBySlot = new TreeMap<>();
     private final Map<QuorumReceipt, Topology> topologyAtReply = new HashMap<>();
     private ClusterMetadata latestMetadata;
+    private boolean isConverted;
 
     public MetadataLogChecker(Violations violations, ClusterMetadata initial, Voters voters) {
         this.violations = violations;
@@ -240,6 +241,12 @@ public final class MetadataLogChecker {
         metadataBySlot.replaceAll((_, metadata) -> conversion.apply(metadata));
         latestMetadata = metadataBySlot.lastEntry().getValue();
         votersByVote.clear();
+        isConverted = true;
+    }
+
+    /** Whether {@link #convertMetadata} has replaced the history. */
+    public boolean isConverted() {
+        return isConverted;
     }
 
     public LogSlot latestSlot() {

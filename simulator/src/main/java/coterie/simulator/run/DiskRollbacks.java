@@ -43,6 +43,7 @@ public final class DiskRollbacks {
     private byte[] encodedRunHistory = {};
     private long copiedDirectoryId;
     private boolean hadTakenOverAtCopy;
+    private boolean wasConvertedAtCopy;
     private long copiedCommitPosition;
     private Set<NodeId> membersAtCopy = Set.of();
     private @Nullable StateDisk metadataLogCopy;
@@ -167,6 +168,7 @@ public final class DiskRollbacks {
                             : process.node().metadata().membership().states().keySet();
             StateDisk logDisk = machine.metadataLogDisk();
             metadataLogCopy = logDisk == null ? null : new StateDisk(logDisk.read());
+            wasConvertedAtCopy = cluster.metadataChecker().isConverted();
             obsoleteWritesAtCopy = obsoleteWrites();
         }
     }
@@ -181,10 +183,12 @@ public final class DiskRollbacks {
 
     /**
      * Whether no purge or context pruning has happened since the copy was taken, and none is
-     * pending.
+     * pending. A copy from before a test rewrote the metadata's history belongs to no past of the
+     * cluster.
      */
     private boolean canRestore() {
-        return obsoleteWritesAtCopy.equals(obsoleteWrites())
+        return wasConvertedAtCopy == cluster.metadataChecker().isConverted()
+                && obsoleteWritesAtCopy.equals(obsoleteWrites())
                 && cluster.scenario().keys().stream()
                         .allMatch(key ->
                                 cluster.machines().stream()
