@@ -109,7 +109,7 @@
                                 <configuration>
                                     <skip>false</skip>
                                     <targetClasses>*.TombstoneCollector,*.purge.*Purge*</targetClasses>
-                                    <targetTests>*.purge.Tombstone*Test,*.Purge*Test,*.OldestHintTest</targetTests>
+                                    <targetTests>*.purge.*Tombstone*Test,*Purge*Test,*.OldestHintTest</targetTests>
                                     <mutationThreshold>75</mutationThreshold>
                                     <reportsDirectory>target/mutations/purge</reportsDirectory>
                                 </configuration>

@@ -413,4 +413,25 @@ class TombstoneCollectorTest {
 
         assertThat(isPurged()).isTrue();
     }
+
+    @Test
+    void hintsAreNewerThanATimeOnlyOnceEveryMemberHasSaidSo() {
+        long before = n1.fixture.nowNanos();
+        reportNoHints(N1, N2);
+        assertThat(collector.areAllHintsNewerThan(before)).isFalse();
+
+        reportNoHints(N3);
+        assertThat(collector.areAllHintsNewerThan(before)).isTrue();
+        assertThat(collector.areAllHintsNewerThan(n1.fixture.nowNanos())).isFalse();
+    }
+
+    @Test
+    void delayedReportOfHintsDoesNotReplaceALaterOne() {
+        long before = n1.fixture.nowNanos();
+        reportNoHints(N1, N2, N3);
+
+        collector.onOldestHintReported(N2, before, 1_000);
+
+        assertThat(collector.areAllHintsNewerThan(before)).isTrue();
+    }
 }
